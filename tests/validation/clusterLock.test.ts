@@ -75,7 +75,8 @@ it.each(["", "unfinished"])(
     await patch({ renewTime: past });
     // The renewal comes between the first read and the write.
     await run(`eval "real_$(declare -f read_cluster_lock)"
-    read_cluster_lock() { real_read_cluster_lock; [[ -n \${RENEWED:-} ]] || RENEWED=$(write_cluster_lock a 600); }
+    renewed=$(mktemp)
+    read_cluster_lock() { local lease; lease=$(real_read_cluster_lock); echo "$lease"; [[ -s $renewed ]] || write_cluster_lock "$lease" a 600 >$renewed; }
     end_cluster_lock a ${how}`);
     expect((await take("b"))[0]).toBe("taken");
   },

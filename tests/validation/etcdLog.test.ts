@@ -34,7 +34,7 @@ afterAll(() => machine.remove());
 function withEtcd(release: string, script: string): string {
   const text = `
     source ${scriptsPath}/load.sh ${scriptsPath}; unset BASH_ENV; unset -f sleep
-    HOST_NAME=m1 STEP=test HEALTHY_MEMBER=127.0.0.1
+    HOST_NAME=m1 STEP=test
     /usr/bin/timeout 55 /v${release}/etcd --data-dir /tmp/data --snapshot-count 2500 --{listen,advertise}-client-urls=https://127.0.0.1:2379 \\
       --client-cert-auth --cert-file=${pki}/client.crt --key-file=${pki}/client.key --trusted-ca-file=${pki}/ca.crt &>/tmp/log &
     member=$!
@@ -56,7 +56,7 @@ it("etcd 3.7 cannot read a log with entries of 3.5 until the steps have made it 
   expect(withEtcd("3.6.8", raised)).toBe("");
   expect(withEtcd("3.7.5", "echo serves")).toContain("unmarshal should never fail");
 
-  expect(withEtcd("3.6.8", "make_etcd_ready_for 3.7.5")).toBe("");
+  expect(withEtcd("3.6.8", "make_etcd_ready_for 127.0.0.1 3.7.5")).toBe("");
   const data = `ask get --prefix ''; ask endpoint status -w fields | status_field Revision`;
   expect(withEtcd("3.7.5", data)).toBe("name\nvalue\n2\n");
 }, 300_000);

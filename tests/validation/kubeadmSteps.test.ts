@@ -42,8 +42,8 @@ it.each(versions)("an update renders the manifests that kubeadm %s has installed
     version,
     `kubeadm init phase control-plane all --config /kubeadm.yaml
     kubeadm init phase etcd local --config /kubeadm.yaml
-    source <(grep -v '^: ' ${scriptsPath}/steps/update-control-plane.sh | sed '1i ETCD_TOPOLOGY=stacked VERIFY_KUBELETS= OWN_CONFIG=')
-    KUBEADM_CONFIG=$(</kubeadm.yaml) PATCHES= render_manifests`,
+    source <(grep -v '^: ' ${scriptsPath}/steps/update-control-plane.sh | sed '1i ETCD_TOPOLOGY=stacked VERIFY_KUBELETS=')
+    render_manifests "$(</kubeadm.yaml)" '' ''`,
   );
   const names = machine.list("/etc/kubernetes/manifests");
   expect(names).toHaveLength(4);
@@ -80,7 +80,7 @@ it.each(versions)(
       `kubeadm init phase control-plane all --config /kubeadm.yaml
     source /parameters
     source <(grep -v '^: ' ${scriptsPath}/steps/update-control-plane.sh | sed '1i ETCD_TOPOLOGY=stacked VERIFY_KUBELETS=')
-    KUBEADM_CONFIG=$(</kubeadm.yaml) render_manifests
+    render_manifests "$(</kubeadm.yaml)" "$OWN_CONFIG" "$PATCHES"
     kubeadm init phase kubelet-start --config "$OWN_SETTINGS_FILE"`,
     );
     const rendered = (name: string) =>
@@ -186,7 +186,7 @@ it.each(currentReleases.map(({ version }) => version))(
       cluster_record() { :; }
       write_cluster_record() { :; }
       run_logged() { "$@" --dry-run; }
-      KUBEADM_CONFIG=$(</kubeadm.yaml) ADMIN_CONF=/etc/kubernetes/admin.conf update_kubeadm_rbac`,
+      ADMIN_CONF=/etc/kubernetes/admin.conf update_kubeadm_rbac "$(</kubeadm.yaml)"`,
     );
     expect(log).toContain("name: kubeadm:apiserver-kubelet-client\n");
     const expiry = Buffer.from(/expiration: (\S+)/.exec(log)?.[1] ?? "", "base64").toString();

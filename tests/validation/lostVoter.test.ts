@@ -9,8 +9,8 @@ const release = etcdRelease("3.6.8");
 const folderOf = buildFirst([release]);
 
 /** Three hosts share one sandbox. `on` gives it the directories of a host. Members end with the text that has started them. */
-const functions = `STEP=test LOG=/tmp/log HEALTHY_MEMBER=127.0.0.1; declare -A pids
-  MEMBERS=$'cp1 127.0.0.1\\ncp2 127.0.0.2\\ncp3 127.0.0.3'; ETCD_HOSTS=$MEMBERS
+const functions = `STEP=test LOG=/tmp/log asked=127.0.0.1; declare -A pids
+  MEMBERS=$'cp1 127.0.0.1\\ncp2 127.0.0.2\\ncp3 127.0.0.3'
   trap 'kill -KILL \${pids[@]} 2>/dev/null || true; wait 2>/dev/null' EXIT
   on() { HOST_NAME=cp$1 ADDRESS=127.0.0.$1 ETCD_DATA=/data/cp$1; }
   await() { until "$@" >>$LOG 2>&1; do command sleep 0.1; done; }
@@ -22,15 +22,16 @@ const functions = `STEP=test LOG=/tmp/log HEALTHY_MEMBER=127.0.0.1; declare -A p
     pids[$1]=$!
   }
   stop() { kill -KILL \${pids[$1]}; wait \${pids[$1]} 2>/dev/null || true; }
-  start_all() { start 1; start 2; start 3; await find_healthy_member; for i in 1 2 3; do await etcdctl_at 127.0.0.$i endpoint status; done; }
+  find_asked() { asked=$(healthy_member "$MEMBERS" "$@"); }
+  start_all() { start 1; start 2; start 3; await find_asked; for i in 1 2 3; do await etcdctl_at 127.0.0.$i endpoint status; done; }
   join() {
     on $1
-    await etcdctl_at $HEALTHY_MEMBER member add cp$1 --learner --peer-urls=https://$ADDRESS:2380
-    start $1 --initial-cluster-state=existing --initial-cluster="$(initial_cluster)"
-    await promote "$(member_ids $ADDRESS)"
+    await etcdctl_at $asked member add cp$1 --learner --peer-urls=https://$ADDRESS:2380
+    start $1 --initial-cluster-state=existing --initial-cluster="$(initial_cluster $asked)"
+    await promote $asked "$(member_ids $asked $ADDRESS)"
     await serves $ADDRESS
   }
-  lead() { for i in 1 2 3; do if leads 127.0.0.$i; then etcdctl_at 127.0.0.$i move-leader "$(member_ids 127.0.0.$1)" || true; fi; done; leads 127.0.0.$1; }
+  lead() { for i in 1 2 3; do if leads 127.0.0.$i; then etcdctl_at 127.0.0.$i move-leader "$(member_ids $asked 127.0.0.$1)" || true; fi; done; leads 127.0.0.$1; }
   report() { for i in 1 2; do on $i; echo "cp$i lacks [$(lost_voters)]"; done; }
   # These members need no 10,000 entries for a checkpoint.
   reach_first_checkpoint() { :; }
@@ -58,7 +59,7 @@ beforeAll(() => {
       -addext subjectAltName=IP:127.0.0.1,IP:127.0.0.2,IP:127.0.0.3 2>>$LOG
     cp client.crt ca.crt
     start 1 --initial-cluster=cp1=https://127.0.0.1:2380; await serves 127.0.0.1
-    join 2; write_empty_entries 300
+    join 2; write_empty_entries $asked 300
     for i in {1..12}; do etcdctl_at 127.0.0.1 put large "$(printf %0100000d 0)" >>$LOG; done
     join 3
     # A snapshot makes a member commit its database.
@@ -77,7 +78,7 @@ const saveWrongCheckpoints = `COUNT=200 start_all
 it("a member that would lose a voter at its next start first saves a correct checkpoint", () => {
   expect(
     run(`${saveWrongCheckpoints}; report
-      on 1; release_member can_restart; stop 1; start 1; await serves $ADDRESS
+      on 1; release_member $asked "$MEMBERS" can_restart; stop 1; start 1; await serves $ADDRESS
       echo "$(count_voters 1) voters"; report`),
   ).toBe(`${lacking("127.0.0.3")}3 voters\n${lacking("")}`);
 }, 120_000);
@@ -86,7 +87,7 @@ it("a member that has lost a voter is not restarted", () => {
   expect(
     run(`${saveWrongCheckpoints}; await lead 1
       stop 2; start 2; on 2; await serves $ADDRESS; echo "$(count_voters 2) voters"
-      release_member can_restart`),
+      release_member $asked "$MEMBERS" can_restart`),
   ).toMatch(/^2 voters\n.*etcd has lost the voter on cp3.*\n.*run `kubeadm-ha repair cp3`, then/);
 }, 120_000);
 
@@ -96,7 +97,7 @@ it("a leader is not restarted if the others have no quorum without it, and leads
       stop 2; start 2; await serves 127.0.0.2
       # A read that gets no answer must not take its five seconds each time.
       serves() { etcdctl_at "$1" --command-timeout=1s get kubeadm-ha/cluster &>>$LOG; }
-      on 1; (release_member can_restart) || await leads $ADDRESS`),
+      on 1; (release_member $asked "$MEMBERS" can_restart) || await leads $ADDRESS`),
   ).toMatch(/too few etcd members serve under another leader than cp1/);
 }, 120_000);
 
@@ -107,8 +108,8 @@ it("all members count three voters once the lost one has joined again, also if i
       stop 2; start 2; await etcdctl_at 127.0.0.2 endpoint status
       echo "$(count_voters 1) voters"; report
       source /repair/aside.sh; source /repair/repair-etcd.sh
-      on 3; repair_leadership; guard_etcd
-      stop 3; rm -r /data/cp3; etcdctl_at $HEALTHY_MEMBER member remove "$(member_ids $ADDRESS)" >>$LOG; join 3
+      on 3; repair_leadership "$MEMBERS"; guard_etcd "$MEMBERS"; find_asked $ADDRESS
+      stop 3; rm -r /data/cp3; etcdctl_at $asked member remove "$(member_ids $asked $ADDRESS)" >>$LOG; join 3
       stop 1; start 1; await serves 127.0.0.1
       echo "$(count_voters 1) and $(count_voters 2) voters"; report`),
   ).toBe(`2 voters\n${lacking("127.0.0.3")}3 and 3 voters\n${lacking("")}`);

@@ -35,14 +35,14 @@ function onHost(text: string): string {
 
 const write = "etcdctl_at $ADDRESS put /registry/pods/$RANDOM x";
 const snapshot = (): string =>
-  onHost(`start; ${write}; load_backup_settings; create_snapshot $ADDRESS; echo $SNAPSHOT`);
+  onHost(`start; ${write}; load_backup_settings; create_snapshot $ADDRESS; taken_snapshot`);
 
 /** Restores on a host that remembers nothing of earlier restores. @returns etcd's revision after a write. */
 function restore(from: string): number {
   return Number(
     onHost(`RESTORE=$RANDOM FROM=${from}
       rm -rf $HIGHEST_REVISION $REPLACED_DATA
-      [[ $FROM == member ]] || (get_snapshot $FROM $FETCHED_SNAPSHOT)
+      [[ $FROM == member ]] || (read_copies_for $FROM; get_snapshot $FROM "$(chosen_snapshot $FROM)" $FETCHED_SNAPSHOT)
       replace_data; start; ${write}; member_revision $ADDRESS`),
   );
 }

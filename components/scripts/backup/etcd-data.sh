@@ -1,7 +1,7 @@
 # shellcheck disable=SC2153 # lib.sh sets STATE
 # Finds out, before a restore, which copies of etcd's data this host has, whether they are intact, and how new they are. It changes no copy.
 # There are three kinds: the member's database, the databases that earlier restores have replaced and put aside, and snapshots.
-# Uses backup/restore.sh (RESTORED_FROM, databases_aside, has_space, has_whole_pages), etcd/etcdctl.sh (etcdctl_at, has_data, serves).
+# Uses backup/restore.sh (RESTORED_FROM, databases_aside, has_space, has_whole_pages), etcd/etcdctl.sh (etcdctl_within, has_data, serves).
 # Uses etcd/snapshots.sh (SNAPSHOTS, can_restore, has_valid_checksum, snapshot_names, snapshot_revision), lib/lib.sh (STATE, as_number).
 # Uses lib/paths.sh (ETCD_DATA, ETCD_MEMBER), lib/records.sh (pick), lib/wait.sh (wait_until).
 
@@ -87,7 +87,7 @@ copy_open_database() {
 # copy_between_writes FILE ADDRESS: tries once to write a consistent DATABASE_COPY. An etcd with quorum keeps writing, so it is asked for a
 # snapshot. An etcd without quorum may not answer, but its file stops changing within 100 ms. So the file is copied, and cmp confirms that.
 copy_between_writes() {
-  if serves "$2" && ETCDCTL_SECONDS=600 etcdctl_at "$2" --command-timeout=10m snapshot save "$DATABASE_COPY"; then return; fi
+  if serves "$2" && etcdctl_within 600 "$2" --command-timeout=10m snapshot save "$DATABASE_COPY"; then return; fi
   install -m 0600 "$1" "$DATABASE_COPY" && cmp -s "$1" "$DATABASE_COPY"
 }
 
@@ -109,7 +109,7 @@ inspect_snapshots() {
 # newest_etcd_data < LINES: prints the line of the newest data that are not known to be damaged, or nothing. Among equally new data, it
 # prefers checked data, and then a member's data.
 newest_etcd_data() {
-  # pick (lib/records.sh) drops the lines with the revision 0, which includes all damaged data. sort takes the highest revision first, then
+  # pick drops the lines with the revision 0, which includes all damaged data. sort takes the highest revision first, then
   # `intact` before `unchecked`, then `member` before a snapshot's name or a path.
   pick etcd-data line revision!=0 | sort -s -k 4,4nr -k 3,3 -k 2,2r | sed -n 1p
 }

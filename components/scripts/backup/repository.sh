@@ -1,14 +1,22 @@
 # Sends etcd's snapshots to the backup repository, lists them, and deletes old ones. restic keeps these encrypted copies outside of the
 # cluster, in one repository for all members. A copy's KIND is `etcd` for a snapshot, or `stack` for Pulumi's state and the stack file.
 # The caller has exported the settings with load_backup_settings: restic's own variables, and REPOSITORY_DAYS, the days to keep copies for.
-# `die PROBLEM FIX` ends the step, and STATE is /var/lib/kubeadm-ha.
-# Uses backup/restore.sh (COPIES), etcd/snapshots.sh (backup_warning), lib/commands.sh (run_or_die), lib/files.sh (write_if_changed).
+# Uses backup/copies.jq (JQ_COPIES), etcd/snapshots.sh (backup_warning), lib/commands.sh (run_or_die), lib/files.sh (write_if_changed).
 # Uses lib/lib.sh (LOG, STATE, STEP, die, note, owner), lib/proxy.sh (use_proxy), lib/records.sh (pick).
-# Reads the parameters REPOSITORY_DAYS, RESTIC_REST_PASSWORD, RESTIC_REST_USERNAME, SFTP_PRIVATE_KEY.
+# Reads the parameters REPOSITORY_DAYS, RESTIC_PASSWORD, RESTIC_REPOSITORY, RESTIC_REST_PASSWORD, RESTIC_REST_USERNAME, SFTP_PRIVATE_KEY.
 
 REPOSITORY_HELP="check backup.repository and the secret backupCredentials in the stack file, and that this host reaches the repository"
 # restic keeps its cache here, which can be deleted at any time.
 export RESTIC_CACHE_DIR=$STATE/restic-cache
+# The misread form of RESTIC_PASSWORD, if only that opens the repository.
+FORMER_PASSWORD=''
+# The repository's list, once read_copies has read it: a line `NAME BYTES RESTIC-ID OWNER` for each copy, the oldest first.
+COPIES=''
+
+# offer_alternative_to_repository ADVICE: adds this to the fix of each error about the repository.
+offer_alternative_to_repository() {
+  REPOSITORY_HELP+="; to do without it, $1"
+}
 
 has_repository() {
   [[ -n ${RESTIC_REPOSITORY:-} ]]
@@ -59,18 +67,19 @@ restic_errors() {
     awk '!seen[$0]++' | tail -n 3 | cut -c 1-300
 }
 
-# use_former_password: succeeds, and changes RESTIC_PASSWORD, if the repository opens with a misread form of the password. Earlier releases
+# use_former_password: succeeds if the repository opens with a misread form of the password, which restic then gets. Earlier releases
 # of kubeadm-ha cut the password at its first `#`, or took `\n` for a line break, and created their repositories with the result.
 use_former_password() {
   local former
   for former in "${RESTIC_PASSWORD%%#*}" "${RESTIC_PASSWORD//\\n/$'\n'}"; do
-    if [[ -n $former && $former != "$RESTIC_PASSWORD" ]] && RESTIC_PASSWORD=$former restic_within 60 cat config --no-lock &>/dev/null; then
-      RESTIC_PASSWORD=$former
+    FORMER_PASSWORD=$former
+    if [[ -n $former && $former != "$RESTIC_PASSWORD" ]] && restic_within 60 cat config --no-lock &>/dev/null; then
       backup_warning "the password that you have saved does not open the backup repository: it was created with RESTIC_PASSWORD up to its first #, or with a line break for each \\n" \
         "backups and restores still work; run \`restic key passwd\` with that password, and enter the whole one as the new password"
       return
     fi
   done
+  FORMER_PASSWORD=''
   return 1
 }
 
@@ -90,16 +99,20 @@ exec /usr/bin/ssh -i $folder/key -o IdentitiesOnly=yes -o BatchMode=yes -o Conne
 restic_within() {
   (
     PROXY_EXCEPTIONS=localhost use_proxy
-    put_login_into_address
-    timeout --kill-after=5 "$1" restic "${@:2}"
+    RESTIC_REPOSITORY=$(address_with_login) RESTIC_PASSWORD=${FORMER_PASSWORD:-${RESTIC_PASSWORD:-}} \
+      timeout --kill-after=5 "$1" restic "${@:2}"
   )
 }
 
-# put_login_into_address: adds a REST server's login to RESTIC_REPOSITORY, the only place where restic before 0.16.1 finds it. That is safe,
+# address_with_login: prints RESTIC_REPOSITORY with a REST server's login, the only place where restic before 0.16.1 finds it. That is safe,
 # because the address is an environment variable too, and restic hides the password in its messages.
-put_login_into_address() {
-  [[ $RESTIC_REPOSITORY =~ ^(rest:https?://)([^/@]+(/.*)?)$ && -n ${RESTIC_REST_USERNAME:-} ]] || return 0
-  RESTIC_REPOSITORY=${BASH_REMATCH[1]}$(for_url "$RESTIC_REST_USERNAME"):$(for_url "${RESTIC_REST_PASSWORD:-}")@${BASH_REMATCH[2]}
+address_with_login() {
+  if [[ $RESTIC_REPOSITORY =~ ^(rest:https?://)([^/@]+(/.*)?)$ && -n ${RESTIC_REST_USERNAME:-} ]]; then
+    printf '%s%s:%s@%s' "${BASH_REMATCH[1]}" \
+      "$(for_url "$RESTIC_REST_USERNAME")" "$(for_url "${RESTIC_REST_PASSWORD:-}")" "${BASH_REMATCH[2]}"
+  else
+    printf '%s' "$RESTIC_REPOSITORY"
+  fi
 }
 
 # for_url TEXT: prints the text in percent-encoding. It runs no program, because everybody can see a program's arguments.
@@ -140,7 +153,6 @@ send_to_repository() {
 # `--prune` their space is released, which may take long. A failure is only a warning, because a store may forbid deletions on purpose.
 forget_old_copies() {
   local said
-  # read_copies sets COPIES, which days_to_keep needs.
   said=$({ read_copies "$1" &&
     run_restic forget --tag "$1,cluster-$(cluster_id)" --group-by '' --keep-within "$(days_to_keep)d" --keep-last 20 "${@:2}"; } 2>&1) ||
     backup_warning "old copies cannot be deleted from the backup repository: $(restic_errors <<<"$said" | tr -s '\t\n' ' ')" \
@@ -152,9 +164,9 @@ forget_old_copies() {
 # the newest copy: one copy from a clock that has jumped ahead would make it delete all good copies.
 days_to_keep() {
   local dates days=0
-  # `dates` gets the days on which this cluster has copies, the newest first and without future days. `pick` prints the column `name` of
-  # the lines whose owner is `own`. A name begins with YYYYMMDD.
-  mapfile -t dates < <(pick copy name owner=own <<<"$COPIES" | grep -oE '^[0-9]{8}' |
+  # `dates` gets the days on which this cluster has copies, the newest first and without future days.
+  # A name begins with YYYYMMDD.
+  mapfile -t dates < <(pick_copies name owner=own | grep -oE '^[0-9]{8}' |
     awk -v today="$(date -u +%Y%m%d)" '$0 <= today' | sort -ru)
   # If there are more dates than REPOSITORY_DAYS, the period ends at the first date beyond that number. Otherwise it includes all dates.
   if ((${#dates[@]} > REPOSITORY_DAYS)); then
@@ -182,20 +194,25 @@ send_file() {
   run_restic backup --stdin --stdin-filename "$3" --host "$HOST_NAME" --tag "$1,bytes-$size,cluster-$(cluster_id)" <"$2"
 }
 
-# read_copies KIND...: sets COPIES to a line `NAME BYTES RESTIC-ID OWNER` for each copy, the oldest first. `pick copy` reads such lines.
-# - OWNER is `own`, or `unknown` for copies from earlier releases of kubeadm-ha, which lack the cluster's id.
-# - Others may write to the repository, so a copy is left out if its name or size has a form that we do not write.
-# - No lock is taken, because locking needs write access, and a lost member may have left its lock behind.
+# read_copies KIND...: reads the list of the copies of these kinds, for pick_copies.
+# No lock is taken, because locking needs write access, and a lost member may have left its lock behind.
 read_copies() {
   local list=/run/kubeadm-ha/restic-list.$$
   # The last argument expands to `--tag=KIND` for each kind.
   run_or_die "the backup repository cannot be read" "$REPOSITORY_HELP" restic_to "$list" snapshots --no-lock --json "${@/#/--tag=}"
-  # Each of restic's snapshots has one path, /NAME, and the tags KIND, bytes-SIZE and cluster-ID (send_file). Other clusters' are left out.
-  COPIES=$(jq -r --arg own "cluster-$(cluster_id)" '.[] | (.tags | map(select(startswith("cluster-")))[0]) as $cluster
-    | select($cluster == null or $cluster == $own)
-    | select(.paths[0] | test("\\A(/[\\w-][\\w.-]*)+\\z"))
-    | "\(.paths[0][1:]) \(.tags[] | select(test("\\Abytes-[0-9]+\\z"))[6:]) \(.id) \(if $cluster then "own" else "unknown" end)"' "$list" | sort)
+  COPIES=$(jq -r --arg own "cluster-$(cluster_id)" "$JQ_COPIES"' copy_lines($own)' "$list" | sort)
   rm -f "$list"
+}
+
+# pick_copies 'COLUMN...' [CONDITION]: prints these columns of the copies, or nothing if the repository has not been read.
+pick_copies() {
+  pick copy "$@" <<<"$COPIES"
+}
+
+# fetch_copy RESTIC-ID NAME FILE: downloads a copy into the file.
+fetch_copy() {
+  run_or_die "$2 cannot be fetched from the backup repository; nothing was changed" "$REPOSITORY_HELP" \
+    restic_to "$3" dump --no-lock "$1" "/$2"
 }
 
 # restic_to FILE ARGUMENTS...: runs restic, and writes its output to the file.

@@ -1,30 +1,30 @@
 # Keeps etcd's snapshot from before an upgrade to 1.MINOR, until the cluster runs a still later minor version. Old snapshots are normally
 # deleted as new ones are taken, so this one gets a hard link in the directory SNAPSHOTS/before-1.MINOR, which that rotation ignores.
 # The file `taken` there keeps a run that continues the upgrade from adding a snapshot of the half-upgraded cluster.
-# Uses etcd/etcdctl.sh (etcd_record), etcd/snapshots.sh (SNAPSHOTS, snapshot_before), lib/commands.sh (run_logged).
+# Uses etcd/etcdctl.sh (etcd_record), etcd/snapshots.sh (SNAPSHOTS, snapshot_before, taken_snapshot), lib/commands.sh (run_logged).
 # Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (owner), lib/versions.sh (later_minor).
 
-# snapshot_before_version RUNNING: takes a snapshot before the cluster goes from the version RUNNING to KUBERNETES_VERSION.
+# snapshot_before_version ASKED RUNNING: takes a snapshot before the cluster goes from the version RUNNING, which is empty if it is not
+# known, to KUBERNETES_VERSION.
 snapshot_before_version() {
-  # shellcheck disable=SC2153 # SNAPSHOTS is the directory, and SNAPSHOT the newest file
-  local folder=$SNAPSHOTS/before-${KUBERNETES_VERSION%.*}
-  snapshot_before "the change to Kubernetes $KUBERNETES_VERSION"
-  # RUNNING is empty if the version is not known. snapshot_before sets SNAPSHOT to the new file's name, unless backups are disabled.
-  if [[ -z $1 || -z ${SNAPSHOT:-} || -e $folder/taken ]]; then return 0; fi
-  later_minor "$KUBERNETES_VERSION" "$1" || return 0
+  local asked=$1 running=$2 name folder=$SNAPSHOTS/before-${KUBERNETES_VERSION%.*}
+  snapshot_before "$asked" "the change to Kubernetes $KUBERNETES_VERSION"
+  name=$(taken_snapshot)
+  if [[ -z $running || -z $name || -e $folder/taken ]]; then return 0; fi
+  later_minor "$KUBERNETES_VERSION" "$running" || return 0
   install -d -m 0700 "$folder"
-  run_logged ln -f "$SNAPSHOTS/$SNAPSHOT" "$folder/"
-  mark_done "$folder/taken" "$SNAPSHOT"
+  run_logged ln -f "$SNAPSHOTS/$name" "$folder/"
+  mark_done "$folder/taken" "$name"
 }
 
-# clean_up_upgrade_snapshots: deletes the snapshots of earlier upgrades, once the cluster has passed its smoke test. For an upgrade that was
-# given up, it only deletes `taken`, so that the next attempt adds a fresh snapshot. The first one may be months old by then.
+# clean_up_upgrade_snapshots ASKED: deletes the snapshots of earlier upgrades, once the cluster has passed its smoke test. For an upgrade
+# that was given up, it only deletes `taken`, so that the next attempt adds a fresh snapshot. The first one may be months old by then.
 clean_up_upgrade_snapshots() {
   local version folder
   compgen -G "$SNAPSHOTS/before-1.*" >/dev/null || return 0
   # An etcd host has no API server, and reads the version of Kubernetes from our record in etcd.
   if [[ $(owner) == *" etcd" ]]; then
-    version=$(etcd_record version)
+    version=$(etcd_record "$1" version)
   else
     version=$(sed -nE 's|^ *image: .*/kube-apiserver:v(1\.[0-9]+\.[0-9]+).*|\1|p' /etc/kubernetes/manifests/kube-apiserver.yaml)
   fi

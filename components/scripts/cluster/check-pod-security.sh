@@ -9,31 +9,33 @@
 ENFORCING_LABEL=pod-security.kubernetes.io/enforce
 POD_SECURITY_HELP="make the pods meet the Pod Security Standard restricted, or give their namespace another level with\
  \`kubectl label namespace NAME $ENFORCING_LABEL=baseline\` (or privileged)"
+# The list that is reported at the end. A line break comes before each entry.
+REFUSED_PODS=''
 
 # check_pod_security: ends the step if pods would be refused. Only the run that turns the profile on is checked.
 check_pod_security() {
-  local recorded problems=''
-  # EXEMPT_NAMESPACES is only given with the hardened profile. `ignored` succeeds if kubernetes.ignorePreflightErrors has this name.
+  local recorded
+  # EXEMPT_NAMESPACES is only given with the hardened profile.
   if [[ -z $EXEMPT_NAMESPACES ]] || ignored PodSecurity; then return; fi
   recorded=$(read_kubeadm_configmap)
   # If kubeadm's ConfigMap names the profile's admission file, the first control plane node enforces Pod Security already.
   [[ $recorded != *"$USED_FILES/hardened-admission.yaml"* ]] || return 0
   find_refused_pods
-  [[ -z $problems ]] || die "with the hardened profile, these pods could not be created again:$problems" \
+  [[ -z $REFUSED_PODS ]] || die "with the hardened profile, these pods could not be created again:$REFUSED_PODS" \
     "$POD_SECURITY_HELP, then $RUN_AGAIN; to go on anyway, set kubernetes.ignorePreflightErrors: [PodSecurity]; no node was changed"
 }
 
 # warn_of_pods_after_restore: only warns of such pods, because after a restore the API servers enforce Pod Security already.
 warn_of_pods_after_restore() {
-  local problems='' line
+  local line
   if ignored PodSecurity; then return; fi
   find_refused_pods
   while read -r line; do
     [[ -z $line ]] || warn "the restored cluster's hardened profile would refuse to create this pod again: $line" "$POD_SECURITY_HELP"
-  done <<<"$problems"
+  done <<<"$REFUSED_PODS"
 }
 
-# find_refused_pods: adds a line to the caller's `problems` for each group of pods that would be refused.
+# find_refused_pods: adds a line to REFUSED_PODS for each group of pods that would be refused.
 find_refused_pods() {
   local namespaces namespace
   # The profile only sets the default level. A namespace with the label keeps its own level, and needs no check.
@@ -44,7 +46,7 @@ find_refused_pods() {
 }
 
 # add_refused_pods NAMESPACE: sets the level `restricted` in a dry run. The API server then warns of the pods that it would refuse, and each
-# warning is added to `problems`. A warning names one pod for all that fail for the same reasons.
+# warning is added to REFUSED_PODS. A warning names one pod for all that fail for the same reasons.
 add_refused_pods() {
   local said line labels=("$ENFORCING_LABEL=restricted")
   # The API server only looks at the pods if the labels change what it enforces. After a restore it enforces `restricted` already, so a
@@ -64,8 +66,8 @@ add_refused_pods() {
   fi
   # Other admission plugins may warn too, so the output only counts if it has the heading of Pod Security's warnings.
   [[ $said == *"new PodSecurity enforce level"* ]] || return 0
-  # sed drops that heading, and keeps the text of the other warnings. `problem` only indents a line.
+  # sed drops that heading, and keeps the text of the other warnings.
   while IFS= read -r line; do
-    problems+=$'\n'$(problem "$1/$line")
+    REFUSED_PODS+=$'\n'$(problem "$1/$line")
   done < <(sed -n '/^Warning: existing pods in namespace/d; s/^Warning: //p' <<<"$said")
 }

@@ -1,20 +1,18 @@
 # The part of the step check-members that checks the cluster before an upgrade of Kubernetes or etcd. It reports all obstacles in one list.
 # The hosts' preflights have already compared the installed versions with the wanted one, KUBERNETES_VERSION.
-# `pick LAYOUT COLUMNS CONDITION...` prints the named columns of a list's matching lines. `among LAYOUT COLUMN WORDS` keeps the lines that
-# have one of the words in that column. MEMBERS lists the nodes of the stack file in the layout `member`. Its column `identity` is `-` for a
-# node in maintenance, so `identity!=-` selects the nodes that the run works on.
+# MEMBERS lists the nodes of the stack file. A node in maintenance has the identity `-`, so `identity!=-` selects the others.
 # Uses api/kube.sh (api_answers, kube), api/nodes.sh (NO_VERSION, node_states, node_versions), containerd/images.sh (kubeadm_images).
 # Uses control-plane/kubeadm-upgrade.sh (kubeadm_configmap_version, read_kubeadm_configmap), control-plane/static-pods.sh (RENDERED).
 # Uses etcd/etcd-upgrade.sh (make_etcd_ready_for, release_before_upgrade).
-# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, serves, status_field), etcd/snapshots.sh (snapshot_before).
-# Uses etcd/stacked-etcd.sh (find_stacked_etcd), lib/commands.sh (RUN_AGAIN, cannot_check).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, healthy_member, host_of, serves, status_field), etcd/snapshots.sh (snapshot_before).
+# Uses etcd/stacked-etcd.sh (die_without_stacked_member, stacked_hosts), lib/commands.sh (RUN_AGAIN, cannot_check).
 # Uses lib/lib.sh (LOG, as_number, die, not_checked, note), lib/paths.sh (FORMER_MANIFESTS), lib/records.sh (among, index_by_name, pick).
 # Uses lib/versions.sh (later_minor, lowest_etcd_before, minor_of, older).
 # Reads the parameters IGNORED_CHECKS, MEMBERS, ROLLBACK_FROM.
 
-# check_upgrade: ends the step if the cluster cannot be upgraded to KUBERNETES_VERSION. MEMBERS must still be as the stack file has it.
+# check_upgrade: ends the step if the cluster cannot be upgraded to KUBERNETES_VERSION.
 check_upgrade() {
-  local recorded kubelets lowest minor problems
+  local asked recorded kubelets lowest minor problems
   recorded=$(kubeadm_configmap_version)
   # If kubeadm's ConfigMap has a later minor version than the stack file, this run is a rollback. The preflights may miss that: they only
   # see the kubelets, which an upgrade changes last.
@@ -24,7 +22,10 @@ check_upgrade() {
   fi
   # Kubernetes keeps its version, but the stack file may choose another release of etcd.
   if [[ $recorded == "$KUBERNETES_VERSION" ]]; then
-    if [[ $ETCD_TOPOLOGY == stacked ]] && etcd_release_changes; then check_etcd_release; fi
+    if [[ $ETCD_TOPOLOGY == stacked ]] && etcd_release_changes; then
+      asked=$(healthy_member "$(stacked_hosts "$MEMBERS")") || die_without_stacked_member
+      check_etcd_release "$asked"
+    fi
     return
   fi
   kubelets=$(kubelet_versions)
@@ -37,14 +38,13 @@ check_upgrade() {
   lowest=$(head -n 1 <<<"$kubelets")
   minor=$(minor_of "$KUBERNETES_VERSION")
   note "an upgrade from Kubernetes $lowest to $KUBERNETES_VERSION"
-  # find_stacked_etcd sets HEALTHY_MEMBER to a working member's address, or ends the step. It could do neither in the subshell below.
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
-    find_stacked_etcd
+    asked=$(healthy_member "$(stacked_hosts "$MEMBERS")") || die_without_stacked_member
     warn_of_unknown_etcd_release
   fi
   problems=$(
     unhealthy_nodes
-    if [[ $ETCD_TOPOLOGY == stacked ]]; then stacked_etcd_problems; fi
+    if [[ $ETCD_TOPOLOGY == stacked ]]; then stacked_etcd_problems "$asked"; fi
     # These three checks only concern a new minor version.
     if (($(minor_of "$lowest") < minor)); then
       control_planes_left_behind
@@ -54,32 +54,32 @@ check_upgrade() {
   )
   [[ -z $problems ]] || die "these prevent the upgrade from Kubernetes $lowest to $KUBERNETES_VERSION:
 $problems" "solve them, then $RUN_AGAIN; no node was upgraded"
-  # Before its own minor upgrade, etcd may have to save a checkpoint, so that the new release replays no log entries that it cannot handle.
-  if [[ $ETCD_TOPOLOGY == stacked ]]; then make_etcd_ready_for "$(etcd_release)"; fi
+  if [[ $ETCD_TOPOLOGY == stacked ]]; then make_etcd_ready_for "$asked" "$(etcd_release)"; fi
 }
 
 # begin_rollback VERSION: ends the step unless kubernetes.rollback.from (ROLLBACK_FROM) has the same minor version as VERSION. It then takes
 # a snapshot of a stacked etcd. The nodes need not be healthy, because the rollback may be what repairs them.
 begin_rollback() {
+  local asked
   [[ ${1%.*} == "${ROLLBACK_FROM%.*}" ]] ||
     die "control planes have Kubernetes $1 already, and only a rollback goes to an older minor version" \
       "set kubernetes.version to $1 or later, or set kubernetes.rollback: { from: $1 } (kubeadm-ha/docs/operate/rollback.md); no node was changed"
   note "a rollback from Kubernetes $1 to $KUBERNETES_VERSION"
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
-  check_etcd_release
-  snapshot_before "the rollback"
+  asked=$(healthy_member "$(stacked_hosts "$MEMBERS")") || die_without_stacked_member
+  check_etcd_release "$asked"
+  snapshot_before "$asked" "the rollback"
 }
 
-# check_etcd_release: checks a change of stacked etcd's release without an upgrade of Kubernetes. The members need not be healthy, because
-# the change may be what repairs them.
+# check_etcd_release ASKED: checks a change of stacked etcd's release without an upgrade of Kubernetes. The members need not be healthy,
+# because the change may be what repairs them.
 check_etcd_release() {
   local problems
-  find_stacked_etcd
   warn_of_unknown_etcd_release
-  problems=$(etcd_release_problem)
+  problems=$(etcd_release_problem "$1")
   [[ -z $problems ]] || die "etcd cannot get this release:
 $problems" "correct kubernetes.cluster.etcd.local.imageTag, then $RUN_AGAIN; no node was changed"
-  make_etcd_ready_for "$(etcd_release)"
+  make_etcd_ready_for "$1" "$(etcd_release)"
 }
 
 # etcd_release_changes: succeeds if the wanted release of etcd differs from the release in kubeadm's ConfigMap.
@@ -87,8 +87,7 @@ etcd_release_changes() {
   local wanted
   wanted=$(etcd_release) || cannot_check "whether etcd's release changes: $(tail -n 1 "$LOG" | cut -c 1-300)" \
     "see why \`kubeadm config images list\` fails on this host"
-  # Here etcd_release gets the ConfigMap's configuration in place of the wanted one, and prints the release that kubeadm chooses for it.
-  [[ $(KUBEADM_CONFIG=$(read_kubeadm_configmap) etcd_release) != "$wanted" ]]
+  [[ $(read_kubeadm_configmap | kubeadm config images list --config /dev/stdin 2>>"$LOG" | etcd_release_in) != "$wanted" ]]
 }
 
 warn_of_unknown_etcd_release() {
@@ -132,8 +131,7 @@ problem() {
 # require_kubelet_versions: ends the step if a Node reports no valid kubelet version. Workers in maintenance are not checked.
 require_kubelet_versions() {
   local compared unknown
-  # `compared` has the names of all control plane nodes, and of all nodes that are not in maintenance. node_versions prints `NAME VERSION`
-  # for each Node, with NO_VERSION in place of an invalid version.
+  # `compared` has the names of all control plane nodes, and of all nodes that are not in maintenance.
   compared=$(pick member name role=control-plane <<<"$MEMBERS" && pick member name identity!=- <<<"$MEMBERS")
   unknown=$(node_versions | among node-version name "$compared" | pick node-version name version="$NO_VERSION")
   [[ -z $unknown ]] || die "what these Nodes report as their kubelet's version is no version: ${unknown//$'\n'/ }" \
@@ -168,7 +166,6 @@ unhealthy_nodes() {
   local name address role states
   local -A ready=()
   states=$(node_states)
-  # This fills ready[NAME] with the status of each Node's condition Ready. A node that has not joined gets no element.
   index_by_name ready node-state ready "$states"
   while read -r name address role; do
     [[ -n ${ready[$name]:-} ]] || continue
@@ -194,23 +191,23 @@ control_planes_left_behind() {
   done < <(pick member 'name address' role=control-plane identity=- <<<"$MEMBERS")
 }
 
-# stacked_etcd_problems: reports unhealthy members, alarms, and a release that etcd cannot change to. `client` is a member's client URL.
+# stacked_etcd_problems ASKED: reports unhealthy members, alarms, and a release that etcd cannot change to.
 stacked_etcd_problems() {
   local name client alarms
   while read -r name client; do
     serves "$(host_of "$client")" || problem "$name: its etcd member is not healthy"
-  done <<<"$(etcd_members | pick etcd 'name client')"
-  alarms=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG")
+  done <<<"$(etcd_members "$1" | pick etcd 'name client')"
+  alarms=$(etcdctl_at "$1" alarm list 2>>"$LOG")
   [[ -z $alarms ]] || problem "etcd reports ${alarms//$'\n'/, }"
-  etcd_release_problem
+  etcd_release_problem "$1"
 }
 
-# etcd_release_problem: reports it if etcd cannot change from its running release to the wanted one.
+# etcd_release_problem ASKED: reports it if etcd cannot change from its running release to the wanted one.
 etcd_release_problem() {
   local wanted running client minor lowest
   wanted=$(etcd_release)
   # The members differ after an interrupted upgrade of etcd. Then the oldest one counts.
-  running=$(for client in $(etcd_members | pick etcd client); do
+  running=$(for client in $(etcd_members "$1" | pick etcd client); do
     etcdctl_at "$(host_of "$client")" endpoint status -w fields 2>>"$LOG" | status_field Version || true
   done | sort -V | sed -n 1p)
   [[ -n $wanted ]] || return 0

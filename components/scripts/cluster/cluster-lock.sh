@@ -1,6 +1,6 @@
 # The cluster's lock, which admits one disruptive operation at a time (docs/develop/design.md#the-clusters-lock). The lock is the Lease
 # kube-system/kubeadm-ha. These functions also run on control plane nodes that no stack has prepared, so they use only kubectl and kubeadm's
-# own credential. They read JSON without jq. HOLDER is the text that identifies a caller in the Lease.
+# own credential. They read JSON without jq. HOLDER is the text that identifies a caller in the Lease, and LEASE its JSON.
 # Uses api/kube.sh (own_api_server), lib/lib.sh (as_number), lib/words.sh (last_error_line).
 
 LEASES=/apis/coordination.k8s.io/v1/namespaces/kube-system/leases
@@ -12,40 +12,45 @@ ask_own_api() {
   kubectl --kubeconfig "$LEASE_CREDENTIAL" --request-timeout=5s --server="$(own_api_server)" "$@" 2>&1
 }
 
-# read_cluster_lock: sets LEASE to the Lease in JSON, or to nothing if there is none. After a failure, LEASE has the error.
+# read_cluster_lock: prints the Lease, or nothing if there is none. If it fails, it prints the error.
 read_cluster_lock() {
-  if LEASE=$(ask_own_api get --raw "$LEASES/kubeadm-ha"); then return 0; fi
-  [[ $LEASE == *'(NotFound)'* ]] || return 1
-  LEASE=''
+  local said code=0
+  said=$(ask_own_api get --raw "$LEASES/kubeadm-ha") || code=1
+  if ((code != 0)) && [[ $said == *'(NotFound)'* ]]; then return 0; fi
+  printf '%s' "$said"
+  return "$code"
 }
 
-# lease_field NAME: prints the field of LEASE with this name, which must be a text or a number.
+# lease_field LEASE NAME: prints the field with this name, which must be a text or a number.
 lease_field() {
-  local pattern="\"$1\": *(\"([^\"]*)\"|([0-9]+))"
-  [[ ! $LEASE =~ $pattern ]] || printf '%s' "${BASH_REMATCH[2]}${BASH_REMATCH[3]}"
+  local pattern="\"$2\": *(\"([^\"]*)\"|([0-9]+))"
+  [[ ! $1 =~ $pattern ]] || printf '%s' "${BASH_REMATCH[2]}${BASH_REMATCH[3]}"
 }
 
-# lease_is_unexpired: succeeds if LEASE has not expired. A renewal that is more than the Lease's duration in the future also counts as
+# lease_is_unexpired LEASE: succeeds if it has not expired. A renewal that is more than the Lease's duration in the future also counts as
 # expired, because it comes from a wrong clock, and must not lock everybody out.
 lease_is_unexpired() {
   local renewed seconds age
-  renewed=$(lease_field renewTime) seconds=$(lease_field leaseDurationSeconds | as_number)
+  renewed=$(lease_field "$1" renewTime) seconds=$(lease_field "$1" leaseDurationSeconds | as_number)
   age=$(($(date +%s) - $(date -d "${renewed:-@0}" +%s)))
   # `#-` removes the sign of a negative age.
   ((${age#-} < ${seconds:-0}))
 }
 
-# write_cluster_lock HOLDER SECONDS [RENEWAL-TIME]: creates or replaces the Lease, for a duration of SECONDS. The request has the
+# write_cluster_lock LEASE HOLDER SECONDS [RENEWAL-TIME]: creates or replaces the Lease, for a duration of SECONDS. The request has the
 # resourceVersion of LEASE, so the API refuses it if another caller has written the Lease since LEASE was read.
+# Exception for write_cluster_lock: a host that no stack has prepared has no jq.
 write_cluster_lock() {
+  local lease=$1 holder=$2 seconds=$3 renewed=${4:-now}
   local format=+%Y-%m-%dT%H:%M:%S.000000Z request=(create --raw "$LEASES") since
   since=$(date -u "$format")
-  [[ -z $LEASE ]] || request=(replace --raw "$LEASES/kubeadm-ha")
+  [[ -z $lease ]] || request=(replace --raw "$LEASES/kubeadm-ha")
   # A renewal keeps the time at which the holder has taken the lock.
-  [[ $(lease_field holderIdentity) != "$1" ]] || since=$(lease_field acquireTime)
+  [[ $(lease_field "$lease" holderIdentity) != "$holder" ]] || since=$(lease_field "$lease" acquireTime)
   ask_own_api "${request[@]}" -f - <<END
-{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":"kubeadm-ha","resourceVersion":"$(lease_field resourceVersion)"},
-"spec":{"holderIdentity":"$1","leaseDurationSeconds":$2,"acquireTime":"$since","renewTime":"$(date -u -d "${3:-now}" "$format")"}}
+{"apiVersion":"coordination.k8s.io/v1","kind":"Lease",
+"metadata":{"name":"kubeadm-ha","resourceVersion":"$(lease_field "$lease" resourceVersion)"},
+"spec":{"holderIdentity":"$holder","leaseDurationSeconds":$seconds,"acquireTime":"$since","renewTime":"$(date -u -d "$renewed" "$format")"}}
 END
 }
 
@@ -54,19 +59,19 @@ END
 #   held HOLDER SINCE RENEWED  another caller has the lock
 #   unavailable REASON         the API does not answer, or does not store the Lease
 take_cluster_lock() {
-  local LEASE said _
+  local lease said _
   # If another caller writes the Lease between the read and the write, the API refuses the write, and the next attempt reads again.
   for _ in 1 2 3; do
-    if ! read_cluster_lock; then
-      said=$LEASE
+    if ! lease=$(read_cluster_lock); then
+      said=$lease
       break
     fi
-    if [[ $(lease_field holderIdentity) != "$1" ]] && lease_is_unexpired; then
-      describe_lease held
+    if [[ $(lease_field "$lease" holderIdentity) != "$1" ]] && lease_is_unexpired "$lease"; then
+      describe_lease held "$lease"
       return
     fi
-    if said=$(write_cluster_lock "$1" "$2"); then
-      describe_lease taken
+    if said=$(write_cluster_lock "$lease" "$1" "$2"); then
+      describe_lease taken "$lease"
       return
     fi
     [[ $said == *'('@(Conflict|AlreadyExists|NotFound)')'* ]] || break
@@ -74,29 +79,30 @@ take_cluster_lock() {
   printf 'unavailable\t%s\n' "$(last_error_line "$said")"
 }
 
+# describe_lease RESULT LEASE: prints the line of take_cluster_lock.
 describe_lease() {
-  printf '%s\t%s\t%s\t%s\n' "$1" "$(lease_field holderIdentity)" "$(lease_field acquireTime)" "$(lease_field renewTime)"
+  printf '%s\t%s\t%s\t%s\n' "$1" "$(lease_field "$2" holderIdentity)" "$(lease_field "$2" acquireTime)" "$(lease_field "$2" renewTime)"
 }
 
 # end_cluster_lock HOLDER [unfinished]: gives the lock up, if this holder has it. Normally the Lease is deleted. With `unfinished`, an
 # expired Lease stays, which tells the next holder to look for what the operation has left behind.
 end_cluster_lock() {
-  local LEASE _
+  local lease _
   # There are two attempts, because the holder's last renewal may write the Lease at the same time.
   for _ in 1 2; do
-    read_cluster_lock || return 1
-    [[ $(lease_field holderIdentity) == "$1" ]] || return 0
+    lease=$(read_cluster_lock) || return 1
+    [[ $(lease_field "$lease" holderIdentity) == "$1" ]] || return 0
     if [[ -n ${2:-} ]]; then
       # A Lease that was renewed in 1970 (@0) has expired, but still names its holder.
-      write_cluster_lock "$1" 1 @0 >/dev/null && return
+      write_cluster_lock "$lease" "$1" 1 @0 >/dev/null && return
     else
-      delete_cluster_lock >/dev/null && return
+      delete_cluster_lock "$lease" >/dev/null && return
     fi
   done
   return 1
 }
 
-# delete_cluster_lock: deletes the Lease, unless another caller has written it since LEASE was read.
+# delete_cluster_lock LEASE: deletes the Lease, unless another caller has written it since LEASE was read.
 delete_cluster_lock() {
-  ask_own_api delete --raw "$LEASES/kubeadm-ha" -f - <<<"{\"preconditions\":{\"resourceVersion\":\"$(lease_field resourceVersion)\"}}"
+  ask_own_api delete --raw "$LEASES/kubeadm-ha" -f - <<<"{\"preconditions\":{\"resourceVersion\":\"$(lease_field "$1" resourceVersion)\"}}"
 }

@@ -1,5 +1,5 @@
 # Removes kubeadm-ha's own objects, annotations and etcd keys from a cluster, for `kubeadm-ha release`. That command (the step hand-over)
-# leaves a running cluster that no stack manages any more. `die PROBLEM FIX` ends the step, and RUN_AGAIN advises to repeat the command.
+# leaves a running cluster that no stack manages any more.
 # Uses addons/applied-addons.sh (ADDON_LABEL), addons/manifests.sh (OWNER_ANNOTATION), api/cluster-record.sh (recorded_id).
 # Uses api/kube.sh (ADMIN_CONF, kube), api/test-objects.sh (PROBE), etcd/etcdctl.sh (etcdctl_at), host/adoption.sh (was_adopted).
 # Uses lib/commands.sh (RUN_AGAIN, cannot_check, run_logged, run_or_die), lib/lib.sh (LIBRARY, PKI, die, owner).
@@ -73,7 +73,7 @@ remove_etcd_records() {
     etcdctl_at "$ADDRESS" del kubeadm-ha/ --prefix
 }
 
-# is_released: succeeds if the action `mark` has run here. `owner` prints `CLUSTER NAME ROLE` from the host's marker.
+# is_released: succeeds if the action `mark` has run here.
 is_released() {
   [[ $(owner) == "released-$CLUSTER_ID $HOST_NAME $ROLE" ]]
 }

@@ -13,7 +13,6 @@ RESTART_DUE=kubeadm-ha/restart
 # controller manager and the scheduler if their server has changed.
 move_control_plane() {
   local name on_own_server=(kubelet controller-manager scheduler)
-  # move_component (servers.sh) changes a component's server, and lists the component in MOVING_FILE, because it has yet to restart.
   : >>"$MOVING_FILE"
   # CHOSEN_SERVER_FILE only exists with the setting `failover: fast`. It names the server that the kubelet and the controller manager use
   # now: this node's API server, or the load balancer. In the second case, both get the new endpoint, and record_server updates the file.

@@ -1,4 +1,4 @@
-# The parts that a control plane node's update (steps/update-control-plane.sh) and its rollback (version-rollback.sh) share.
+# The parts that a control plane node's update (the step update-control-plane) and its rollback (version-rollback.sh) share.
 # Uses api/cluster-record.sh (cluster_record, other_control_planes), api/kube.sh (ADMIN_CONF, kube).
 # Uses control-plane/control-plane-baseline.sh (undo_manifest_edits), control-plane/control-plane-keys.sh (key_copies).
 # Uses control-plane/existing-etcd.sh (revive_with_new_etcd_ca).
@@ -6,21 +6,20 @@
 # Uses control-plane/kubeadm-certificates.sh (renew_kubelet_certificate), control-plane/render-static-pods.sh (SETTINGS_FILE).
 # Uses control-plane/running-pods.sh (refuse_second_manifests).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, replace_with_former_manifests, wait_for_static_pods).
-# Uses etcd/etcdctl.sh (can_restart, release_member), etcd/stacked-etcd.sh (find_stacked_etcd), host/adoption.sh (was_adopted).
-# Uses host/membership.sh (is_set_up, joined_before), lib/commands.sh (run_logged), lib/lib.sh (die, note).
-# Uses lib/paths.sh (FORMER_MANIFESTS, JOIN_CONF), lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range).
-# Uses node/hardened-files.sh (apply_or_undo_hardening), node/kubelet.sh (kubelet_version), node/node-baseline.sh (undo_kubelet_edits).
-# Uses node/update-node.sh (start_node, update_node).
+# Uses etcd/stacked-etcd.sh (release_stacked_member), host/adoption.sh (was_adopted), host/membership.sh (is_set_up, joined_before).
+# Uses lib/commands.sh (run_logged), lib/lib.sh (die, note), lib/paths.sh (FORMER_MANIFESTS, JOIN_CONF), lib/wait.sh (wait_until).
+# Uses network/pod-range.sh (follow_pod_range), node/hardened-files.sh (apply_or_undo_hardening), node/kubelet.sh (kubelet_version).
+# Uses node/node-baseline.sh (undo_kubelet_edits), node/update-node.sh (start_node, update_node).
 
-# repair_before_change: makes sure that the kubelet runs, that the API answers, and that this node is a member of stacked etcd.
-# It sets HOST_HAS_JOINED to `no` if the host has yet to join, and the caller then has nothing to do. This is a variable and no exit code,
-# because bash ignores all errors inside a function whose exit code is tested.
-repair_before_change() {
+# The data of the ConfigMap kubelet-config before this step has changed them, for the trap that puts them back.
+PREVIOUS_KUBELET_DATA=''
+
+# repair_and_run COMMAND...: makes sure that the kubelet runs, that the API answers, and that this node is a member of stacked etcd, and
+# then runs the command. On a host that has yet to join, it skips the command. An exit code could not tell the caller to skip it, because
+# bash ignores all errors inside a function whose exit code is tested.
+repair_and_run() {
   local node
-  HOST_HAS_JOINED=no
-  # This puts back the kubelet's files if somebody has edited or deleted them by hand.
   undo_kubelet_edits
-  # This hardens the node's files, or undoes that, as the setting `profile` says.
   apply_or_undo_hardening
   if ! has_joined; then
     leave_to_join "not a member yet"
@@ -30,7 +29,6 @@ repair_before_change() {
   refuse_second_manifests
   renew_kubelet_certificate
   start_node
-  # This restarts an API server that has lost etcd because it has not read etcd's new CAs yet.
   revive_with_new_etcd_ca
   # FORMER_MANIFESTS has the last working manifests while an update replaces static pods. If it exists now, that update was interrupted.
   if [[ -d $FORMER_MANIFESTS ]]; then restore_api; else undo_manifest_edits; fi
@@ -46,7 +44,7 @@ repair_before_change() {
   # A restore during this node's maintenance may have given its Node another pod range. flannel and the pods are then restarted.
   follow_pod_range
   if was_adopted; then add_missing_keys; fi
-  HOST_HAS_JOINED=yes
+  "$@"
 }
 
 # has_joined: succeeds if kubeadm has set up the kubelet, and the join is recorded as complete. A join that was interrupted just before
@@ -114,7 +112,5 @@ release_etcd_for_new_kubelet() {
   others=$(other_control_planes)
   # The only control plane node has no other member that could keep etcd available.
   [[ -n $others ]] || return 0
-  find_stacked_etcd "$ADDRESS"
-  # This waits until etcd can do without the member (the condition `can_restart`), and lets another member lead.
-  release_member can_restart
+  release_stacked_member
 }

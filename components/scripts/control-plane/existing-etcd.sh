@@ -1,11 +1,12 @@
 # Lets a control plane node use an etcd that the user runs (`etcd.topology: existing`). Our steps only read from that etcd. They get
 # ETCD_ENDPOINTS, its URLs separated by spaces, and ETCD_PREFIX, below which the API servers keep their keys.
 # The client files for etcd exist twice: the stack's copy is in $PKI/etcd (ca.crt, client.crt, client.key), where etcdctl_at reads them, and
-# the API server's copy is in /etc/kubernetes/pki. $STATE is /var/lib/kubeadm-ha, and $LOG is the step's log file.
-# Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcdctl.sh (etcdctl_at).
-# Uses etcd/snapshots.sh (SNAPSHOTS, has_valid_checksum, refuse_full_disk), lib/baseline.sh (without_baseline), lib/commands.sh (RUN_AGAIN).
+# the API server's copy is in /etc/kubernetes/pki.
+# Uses control-plane/static-pods.sh (end_containers, without_kubelet, works).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, etcdctl_within, host_of, with_etcdctl_keys).
+# Uses etcd/snapshots.sh (has_valid_checksum, refuse_full_disk), lib/baseline.sh (without_baseline), lib/commands.sh (RUN_AGAIN).
 # Uses lib/files.sh (contains, write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (LOG, PKI, STATE, die, note, warn).
-# Uses lib/paths.sh (MANIFESTS), lib/wait.sh (wait_until), node/key-files.sh (mode_of_copy).
+# Uses lib/paths.sh (MANIFESTS), lib/records.sh (pick), lib/wait.sh (wait_until), node/key-files.sh (mode_of_copy).
 # Reads the parameters ETCD_ENDPOINTS, ETCD_PREFIX.
 
 # This file exists from a change of etcd's CAs until the API server has restarted. The API server only reads the CAs when it starts.
@@ -29,13 +30,12 @@ accepts_our_client() {
 try_etcd_access() {
   # The endpoints are sorted into `accepting` and `failing` by the new credentials. `lost` has the failing ones that accept the old ones.
   local trial=$STATE/etcd-trial url accepting=() failing=() lost=() error=''
-  install -d -m 0700 "$trial" "$trial/etcd"
-  # The new files go into a trial directory, and `PKI=$trial` makes etcdctl use them.
-  without_baseline write_if_changed "$trial/etcd/ca.crt" 0600 "$1"
-  without_baseline write_if_changed "$trial/etcd/client.crt" 0600 "$2"
-  without_baseline write_if_changed "$trial/etcd/client.key" 0600 "$3"
+  install -d -m 0700 "$trial"
+  without_baseline write_if_changed "$trial/ca.crt" 0600 "$1"
+  without_baseline write_if_changed "$trial/client.crt" 0600 "$2"
+  without_baseline write_if_changed "$trial/client.key" 0600 "$3"
   for url in ${ETCD_ENDPOINTS:?}; do
-    if PKI=$trial accepts_our_client "$url"; then
+    if with_etcdctl_keys "$trial" accepts_our_client "$url"; then
       accepting+=("$url")
       continue
     fi
@@ -67,7 +67,6 @@ use_etcd_access() {
   local folder=/etc/kubernetes/pki part
   # A node that has not been set up yet has nothing to update.
   [[ -f $MANIFESTS/kube-apiserver.yaml || -f $folder/apiserver-etcd-client.crt ]] || return 0
-  # write_file returns 1 if the file already has the text, hence `|| true`.
   if ! cmp -s "$PKI/etcd/ca.crt" "$folder/etcd/ca.crt"; then
     : >"$NEW_ETCD_CA"
     without_baseline write_file "$folder/etcd/ca.crt" "$(mode_of_copy "$folder/etcd/ca.crt")" <"$PKI/etcd/ca.crt" || true
@@ -82,27 +81,50 @@ revive_with_new_etcd_ca() {
   note "the API server is not ready: restarting it with etcd's new CAs"
   # The kubelet is stopped meanwhile, and starts a new container when it returns.
   without_kubelet end_containers kube-apiserver
-  # end_work removes the marker file.
   if wait_until 120 "the API server" works kube-apiserver; then end_work "$NEW_ETCD_CA"; fi
 }
 
-# find_existing_member: sets HEALTHY_MEMBER to the host and port of the first member that answers a read, for which it needs quorum.
-find_existing_member() {
+# healthy_existing_member: prints the host and port of the first member that answers a read, for which it needs quorum.
+healthy_existing_member() {
   local url
   for url in ${ETCD_ENDPOINTS:?}; do
     first_key_at "$url" >/dev/null || continue
-    HEALTHY_MEMBER=${url#https://}
+    echo "${url#https://}"
     return
   done
   return 1
 }
 
+# existing_voters: prints a line `NAME CLIENT-URL PEER-HOST` for each voter, and fails if no member serves. The voters are taken from
+# etcd's own list, because ETCD_ENDPOINTS may name only some of them, or a load balancer.
+existing_voters() {
+  local asked list name peer client
+  asked=$(healthy_existing_member) || return 1
+  if ! list=$(etcd_members "$asked" 2>>"$LOG"); then
+    # We log in as the API servers do, and etcd may refuse the list to that user. Then each endpoint counts as one voter.
+    [[ $(last_etcd_error) =~ "permission denied"|"user name is empty" ]] || return 1
+    for client in $ETCD_ENDPOINTS; do echo "$(host_of "$client") $client $(host_of "$client")"; done
+    return
+  fi
+  while read -r name peer client; do
+    peer=$(host_of "https://${peer#*://}") client=${client%%,*}
+    # A client URL such as https://127.0.0.1:2379 is useless from another host, so it gets the host of the peer URL instead.
+    [[ $client != *://@(127.*|localhost|0.0.0.0):* ]] || client=https://$peer:${client##*:}
+    echo "$name $client $peer"
+  done < <(pick etcd 'name peer client' learner=false <<<"$list")
+}
+
+# die_without_existing_etcd CONSEQUENCE: ends the step after existing_voters has failed.
+die_without_existing_etcd() {
+  die "your etcd does not answer at $ETCD_ENDPOINTS, so $1" "see that enough of its members run for quorum, then $RUN_AGAIN"
+}
+
 # refuse_used_etcd: ends the step if etcd has keys below ETCD_PREFIX. A new cluster would take another cluster's objects, and change them.
 refuse_used_etcd() {
-  local key seen="$CLUSTER_ID ${ETCD_PREFIX:?} ${ETCD_ENDPOINTS:?}"
+  local asked key seen="$CLUSTER_ID ${ETCD_PREFIX:?} ${ETCD_ENDPOINTS:?}"
   # An earlier attempt has found this same etcd empty, so any keys there are this cluster's own.
   if contains "$ETCD_WAS_EMPTY" "$seen"; then return; fi
-  if ! { find_existing_member && key=$(first_key_at "https://$HEALTHY_MEMBER"); }; then
+  if ! { asked=$(healthy_existing_member) && key=$(first_key_at "https://$asked"); }; then
     die "etcd does not answer at $ETCD_ENDPOINTS: $(last_etcd_error)" "see that enough of its members run for quorum, then $RUN_AGAIN"
   fi
   [[ -z $key ]] || die "etcd already has a cluster's data below $ETCD_PREFIX; nothing was written to it" \
@@ -114,13 +136,12 @@ refuse_used_etcd() {
 # save_existing_etcd FILE: saves a snapshot of etcd before a takeover, unless FILE exists. A failure is only a warning, because the user is
 # responsible for the backups of this etcd, and may not allow our client to take snapshots.
 save_existing_etcd() {
-  local new=$1.new
+  local asked new=$1.new
   [[ ! -f $1 ]] || return 0
-  if find_existing_member; then
-    # refuse_full_disk ends the step if the snapshot could fill the disk of the directory SNAPSHOTS.
-    SNAPSHOTS=${1%/*} refuse_full_disk "$HEALTHY_MEMBER"
+  if asked=$(healthy_existing_member); then
+    refuse_full_disk "$asked" "${1%/*}"
     note "a snapshot before the takeover"
-    if ETCDCTL_SECONDS=600 etcdctl_at "$HEALTHY_MEMBER" --command-timeout=10m snapshot save "$new" >>"$LOG" 2>&1 && has_valid_checksum "$new"; then
+    if etcdctl_within 600 "$asked" --command-timeout=10m snapshot save "$new" >>"$LOG" 2>&1 && has_valid_checksum "$new"; then
       sync -d "$new"
       mv -f "$new" "$1"
       return

@@ -6,7 +6,6 @@
 # Uses control-plane/static-pods.sh (RENDERED, end_containers, replace_static_pods, running_containers), lib/baseline.sh (without_baseline).
 # Uses lib/files.sh (contains, write_if_changed), lib/lib.sh (STATE), lib/paths.sh (KUBELET_CONF), lib/versions.sh (minor_of).
 # Uses lib/wait.sh (wait_until), node/servers.sh (server_in, set_server, trusted_api_answers).
-# Reads the parameters FAILOVER_SERVER.
 
 # This file exists while the node has `failover: fast`. It has the `host:port` that was last chosen.
 CHOSEN_SERVER_FILE=$STATE/failover-server
@@ -25,11 +24,11 @@ allowed_server() {
   if [[ $has_older_node == false ]]; then printf %s "$1"; else printf %s "$ADDRESS:6443"; fi
 }
 
-# server_for_update: prints the server to use after this node's update, or nothing for a node without `failover: fast`. FAILOVER_SERVER is
-# the load balancer with that setting, and otherwise empty. If the user has removed the setting, the node keeps its last server for now,
+# server_for_update LOAD-BALANCER: prints the server to use after this node's update, or nothing for a node without `failover: fast`.
+# LOAD-BALANCER is empty without that setting. If the user has removed the setting, the node keeps its last server for now,
 # because other controller managers may still have the setting's short timers. The step use-load-balancer moves it after the last update.
 server_for_update() {
-  local server=$FAILOVER_SERVER
+  local server=$1
   if [[ -z $server && -f $CHOSEN_SERVER_FILE ]]; then server=$(<"$CHOSEN_SERVER_FILE"); fi
   [[ -z $server ]] || allowed_server "$server"
 }

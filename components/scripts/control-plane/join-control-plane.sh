@@ -5,8 +5,9 @@
 # Uses backup/restore.sh (put_data_aside), containerd/images.sh (kubeadm_images).
 # Uses control-plane/control-plane-baseline.sh (BASELINE_MANIFESTS).
 # Uses control-plane/static-pods.sh (end_containers, start_static_pods, stop_stacked_etcd, without_kubelet).
-# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, initial_cluster, learner_started, member_ids, own_membership, promote).
-# Uses etcd/etcdctl.sh (remove_members_at, serves), etcd/stacked-etcd.sh (find_stacked_etcd), host/adoption.sh (was_adopted).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, healthy_member, host_of, initial_cluster, learner_started, member_ids, own_membership).
+# Uses etcd/etcdctl.sh (promote, serves), etcd/remove-members.sh (remove_members_at).
+# Uses etcd/stacked-etcd.sh (die_without_stacked_member, stacked_hosts), host/adoption.sh (was_adopted).
 # Uses host/membership.sh (is_set_up, joined_before), lib/baseline.sh (BASELINES), lib/commands.sh (RUN_AGAIN, run_logged, run_or_die).
 # Uses lib/lib.sh (LOG, die, note), lib/paths.sh (COMPLETE_DATA, STOPPED_MANIFESTS), lib/ports.sh (tcp_open), lib/records.sh (pick).
 # Uses lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range), node/kubelet.sh (kubelet_version).
@@ -24,11 +25,8 @@ EXCLUDING_LABEL="node.kubernetes.io/exclude-from-external-load-balancers"
 is_complete_control_plane() {
   api_answers "$ADDRESS:6443" /readyz || return 1
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
-  # etcd_members asks the member at the address HEALTHY_MEMBER.
-  HEALTHY_MEMBER=$ADDRESS
   local id
-  # `pick` filters etcd's list: it prints the id of this host's member, if that member has started and is no longer a learner.
-  id=$(etcd_members 2>>"$LOG" | pick etcd id name="$HOST_NAME" status=started learner=false) && [[ -n $id ]]
+  id=$(etcd_members "$ADDRESS" 2>>"$LOG" | pick etcd id name="$HOST_NAME" status=started learner=false) && [[ -n $id ]]
 }
 
 # mark_control_plane: gives the Node the labels and the taint that kubeadm sets. They are missing after the restore of a snapshot that is
@@ -51,32 +49,39 @@ require_another_control_plane() {
   require_api_server "$others"
 }
 
-# clear_learners: removes this host's leftover member, and waits until stacked etcd has no learner. etcd accepts one learner at a time.
+# clear_learners: prepares a stacked etcd for the member that kubeadm is about to add on this host.
+clear_learners() {
+  local asked
+  [[ $ETCD_TOPOLOGY == stacked ]] || return 0
+  asked=$(healthy_member "$(stacked_hosts)" "$ADDRESS") || die_without_stacked_member
+  make_room_for_learner "$asked"
+}
+
+# make_room_for_learner ASKED: removes this host's leftover member, and waits until etcd has no learner. etcd accepts one learner at a time.
 # Simply retrying would do harm: etcd's log keeps each refused request, and a member that restarts later wastes CPU time on a peer that
 # it adds for each of them (docs/develop/design.md#one-learner-at-a-time).
-clear_learners() {
-  [[ $ETCD_TOPOLOGY == stacked ]] || return 0
+make_room_for_learner() {
   local learner name
-  find_stacked_etcd "$ADDRESS"
   # An interrupted join of this host may have left a member.
-  remove_members_at "$ADDRESS" "$HOST_NAME"
-  if wait_until 120 "etcd to promote another new member" no_learner; then return; fi
-  learner=$(learner_address)
+  remove_members_at "$1" "$ADDRESS" "$HOST_NAME"
+  if wait_until 120 "etcd to promote another new member" no_learner "$1"; then return; fi
+  learner=$(learner_address "$1")
   name=$(cluster_record members | pick member name address="$learner")
   die "etcd accepts one new member at a time, and ${name:=the host} ($learner) has been joining for two minutes" \
     "see why it does not end (journalctl -t kubeadm-ha on that host); then $RUN_AGAIN,\
  with $name before $HOST_NAME in the stack file, or with \`gone: true\`"
 }
 
+# no_learner ASKED: succeeds if no member is being added.
 no_learner() {
   local learner
-  learner=$(learner_address) && [[ -z $learner ]]
+  learner=$(learner_address "$1") && [[ -z $learner ]]
 }
 
-# learner_address: prints the address of the member that is being added, if there is one.
+# learner_address ASKED: prints the address of the member that is being added, if there is one.
 learner_address() {
   local peer
-  peer=$(etcd_members | pick etcd peer learner=true) && host_of "$peer"
+  peer=$(etcd_members "$1" | pick etcd peer learner=true) && host_of "$peer"
 }
 
 # return_after_restore: brings a control plane node back into the restored cluster, with the settings that it had. It runs before the
@@ -109,13 +114,12 @@ node_is_current() {
 
 # return_to_etcd: lets this node join stacked etcd again if it is no etcd member any more, or has lost its data.
 return_to_etcd() {
-  local id entry
+  local asked id entry
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
-  find_stacked_etcd
-  # find_stacked_etcd has set HEALTHY_MEMBER, which answers the next queries. `entry` is `voter`, `learner`, or empty if etcd does not list
-  # this host.
-  id=$(member_ids "$ADDRESS")
-  entry=$(own_membership "$id")
+  asked=$(healthy_member "$(stacked_hosts)") || die_without_stacked_member
+  # `entry` is `voter`, `learner`, or empty if etcd does not list this host.
+  id=$(member_ids "$asked" "$ADDRESS")
+  entry=$(own_membership "$asked" "$id")
   [[ -n $entry ]] || refuse_other_peer_url
   # A voter stays a member if it serves, or if it still has its data, which the marker COMPLETE_DATA shows.
   if [[ $entry == voter ]] && { [[ -f $COMPLETE_DATA ]] || serves "$ADDRESS"; }; then
@@ -125,10 +129,15 @@ return_to_etcd() {
   fi
   # A learner that runs only needs time to get the data. In every other case, the member starts anew.
   if [[ $entry != learner ]] || ! tcp_open "$ADDRESS" 2379; then
-    join_etcd_again
-    id=$(member_ids "$ADDRESS")
+    note "joining etcd again"
+    stop_stacked_etcd
+    put_data_aside
+    # The member that was asked so far may be the one that has just stopped.
+    asked=$(healthy_member "$(stacked_hosts)" "$ADDRESS") || die_without_stacked_member
+    join_etcd_again "$asked"
+    id=$(member_ids "$asked" "$ADDRESS")
   fi
-  wait_until 300 "the etcd member to have all data" promote "$id" ||
+  wait_until 300 "the etcd member to have all data" promote "$asked" "$id" ||
     die "the etcd member is not promoted: $(tail -n 1 "$LOG" | cut -c 1-300)" \
       "see that all members are healthy, then $RUN_AGAIN; a large database needs several runs"
   start_static_pods kube-apiserver
@@ -145,24 +154,21 @@ refuse_other_peer_url() {
   fi
 }
 
-# join_etcd_again: moves the member's data out of the way, without deleting them, and starts the member as a new learner.
+# join_etcd_again ASKED: starts this host's member, which is stopped and has no data, as a new learner.
 join_etcd_again() {
-  local id set_image baseline_copy=$BASELINE_MANIFESTS/etcd.yaml
-  note "joining etcd again"
-  stop_stacked_etcd
-  put_data_aside
-  clear_learners
+  local asked=$1 id set_image baseline_copy=$BASELINE_MANIFESTS/etcd.yaml
+  make_room_for_learner "$asked"
   run_or_die "etcd accepts no new member" "see that all its members are healthy" \
-    etcdctl_at "$HEALTHY_MEMBER" member add "$HOST_NAME" --peer-urls="https://$ADDRESS:2380" --learner
-  id=$(member_ids "$ADDRESS")
+    etcdctl_at "$asked" member add "$HOST_NAME" --peer-urls="https://$ADDRESS:2380" --learner
+  id=$(member_ids "$asked" "$ADDRESS")
   # The manifest gets the present list of members. It also gets the etcd image of KUBERNETES_VERSION, because in an upgrade the other
   # members may run that version already. `set_image` is the sed command for the image, and is empty in a step without KUBERNETES_VERSION.
   set_image=${KUBERNETES_VERSION:+s|image: .*etcd:.*|image: $(kubeadm_images | grep /etcd:)|}
-  sed -i -e "s|\(--initial-cluster=\).*|\1$(initial_cluster)|" -e "$set_image" "$STOPPED_MANIFESTS/etcd.yaml"
+  sed -i -e "s|\(--initial-cluster=\).*|\1$(initial_cluster "$asked")|" -e "$set_image" "$STOPPED_MANIFESTS/etcd.yaml"
   # The baseline's copy of the manifest gets the image too. Otherwise a later update would take it for a manual edit, and could undo it.
   if [[ -n $set_image && -f $baseline_copy ]]; then sed -i "$set_image" "$baseline_copy"; fi
   start_static_pods etcd
-  wait_until 180 "the etcd member to start" learner_started "$id" || die "the etcd member does not start" \
+  wait_until 180 "the etcd member to start" learner_started "$asked" "$id" || die "the etcd member does not start" \
     "see /var/log/pods/kube-system_etcd-$HOST_NAME*"
 }
 

@@ -2,7 +2,7 @@
 # reload their certificates while they run. The update and the weekly step `renew-certificates` use these functions.
 # Uses api/kube.sh (own_api_server).
 # Uses control-plane/certificate-dates.sh (future_certificates, kubelet_certificate_invalid, refuse_wrong_clock, stale_components).
-# Uses control-plane/login-kubeconfig.sh (KUBECONFIG_USER_FILE, login_user_kubeconfig), control-plane/static-pods.sh (end_containers).
+# Uses control-plane/login-kubeconfig.sh (KUBECONFIG_USER_FILE, copy_kubeconfig_to), control-plane/static-pods.sh (end_containers).
 # Uses control-plane/user-pods.sh (restart_pods_older_than), lib/commands.sh (RUN_AGAIN, run_logged), lib/files.sh (write_if_changed).
 # Uses lib/flush.sh (end_work), lib/lib.sh (LOG, STATE, as_number, die, note), lib/paths.sh (KUBELET_CERTIFICATE, MANIFESTS).
 # Uses lib/wait.sh (wait_until), node/key-files.sh (SIGNER_CERTIFICATE, trust_in_kubeconfigs).
@@ -140,10 +140,7 @@ restart_with_renewed_certificates() {
     if [[ $names == *"${name#kube-}.conf"* || $stale == *"$name"* ]]; then end_containers "$name"; fi
   done
   # If a login user has a copy of admin.conf, KUBECONFIG_USER_FILE names that user, and the copy is renewed too.
-  if [[ $names == *admin.conf* && -s $KUBECONFIG_USER_FILE ]]; then
-    KUBECONFIG_USER=$(<"$KUBECONFIG_USER_FILE")
-    login_user_kubeconfig
-  fi
-  # The renewal is complete. end_work flushes the disk, and then deletes the file.
+  if [[ $names == *admin.conf* && -s $KUBECONFIG_USER_FILE ]]; then copy_kubeconfig_to "$(<"$KUBECONFIG_USER_FILE")"; fi
+  # The renewal is complete.
   end_work "$RENEWING_FILE"
 }

@@ -1,9 +1,8 @@
 # kubeadm-ha does not run `kubeadm upgrade apply`. These functions do the parts of its work that do not concern manifests, certificates,
 # settings or add-ons. A test compares kubeadm's phases with our steps.
 # Uses api/cluster-record.sh (cluster_record, write_cluster_record), api/kube.sh (ADMIN_CONF, kube), lib/commands.sh (run_logged).
-# Reads the parameters KUBEADM_CONFIG.
 
-# update_kubeadm_rbac: creates the roles and bindings that the installed kubeadm expects, such as the binding that lets API servers reach
+# update_kubeadm_rbac CONFIG: creates the roles and bindings that the installed kubeadm expects, such as the one that lets API servers reach
 # kubelets. It does so only once for each release, because a user may have removed some on purpose. kubeadm creates them in its phase
 # `bootstrap-token`, which also creates a token. That token is not needed, so it expires after one second.
 update_kubeadm_rbac() {
@@ -11,7 +10,7 @@ update_kubeadm_rbac() {
   version=$(kubeadm version -o short)
   [[ $(cluster_record kubeadmRbac) != "$version" ]] || return 0
   run_logged kubeadm init phase bootstrap-token --skip-token-print --config /dev/stdin --kubeconfig "$ADMIN_CONF" \
-    <<<"${KUBEADM_CONFIG/bootstrapTokens: \[\]/bootstrapTokens: [{ ttl: 1s \}]}"
+    <<<"${1/bootstrapTokens: \[\]/bootstrapTokens: [{ ttl: 1s \}]}"
   write_cluster_record kubeadmRbac "$version"
 }
 
@@ -30,10 +29,10 @@ kubeadm_configmap_version() {
   read_kubeadm_configmap | sed -n 's/^kubernetesVersion: v//p'
 }
 
-# write_kubeadm_configmap VERSION: writes KUBEADM_CONFIG into kubeadm's ConfigMap, but with this version. Restores and rollbacks call this
+# write_kubeadm_configmap CONFIG VERSION: writes CONFIG into kubeadm's ConfigMap, but with this version. Restores and rollbacks call this
 # while the API servers do not have the stack file's version yet.
 write_kubeadm_configmap() {
   # shellcheck disable=SC2001 # a whole line
   run_logged kubeadm init phase upload-config kubeadm --config /dev/stdin --kubeconfig "$ADMIN_CONF" \
-    <<<"$(sed "s/^kubernetesVersion: .*/kubernetesVersion: v$1/" <<<"$KUBEADM_CONFIG")"
+    <<<"$(sed "s/^kubernetesVersion: .*/kubernetesVersion: v$2/" <<<"$1")"
 }

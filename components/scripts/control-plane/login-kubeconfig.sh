@@ -5,21 +5,38 @@
 # This file names the login user who has got a copy of the administrator's kubeconfig.
 KUBECONFIG_USER_FILE=$STATE/kubeconfig-user
 
-# login_user_kubeconfig: copies admin.conf to ~/.kube/config of KUBECONFIG_USER, as kubeadm's own instructions do.
+# login_user_kubeconfig: gives KUBECONFIG_USER the copy.
 login_user_kubeconfig() {
-  local home group file
-  write_if_changed "$KUBECONFIG_USER_FILE" 0600 "$KUBECONFIG_USER"
-  home=$(getent passwd "$KUBECONFIG_USER" | cut -d: -f6)
-  group=$(id -g "$KUBECONFIG_USER")
+  copy_kubeconfig_to "$KUBECONFIG_USER"
+}
+
+# copy_kubeconfig_to USER: copies admin.conf to the user's ~/.kube/config, as kubeadm's own instructions do.
+copy_kubeconfig_to() {
+  local user=$1 home group file
+  write_if_changed "$KUBECONFIG_USER_FILE" 0600 "$user"
+  home=$(getent passwd "$user" | cut -d: -f6)
+  group=$(id -g "$user")
   file=$home/.kube/config
   # There is nothing to do if the copy is up to date, or if the file is the user's own.
   ! cmp -s /etc/kubernetes/admin.conf "$file" || return 0
   if [[ -e $file ]] && ! is_of_this_cluster "$file"; then return; fi
-  install -d -m 0700 -o "$KUBECONFIG_USER" -g "$group" "$home/.kube"
-  install -m 0600 -o "$KUBECONFIG_USER" -g "$group" /etc/kubernetes/admin.conf "$file.new"
+  install -d -m 0700 -o "$user" -g "$group" "$home/.kube"
+  install -m 0600 -o "$user" -g "$group" /etc/kubernetes/admin.conf "$file.new"
   mv -f "$file.new" "$file"
   # The home directory may be on another disk.
   sync -d "$file" "$home/.kube"
+}
+
+# remove_login_kubeconfig USER: deletes the user's ~/.kube/config, if that file is for this cluster.
+remove_login_kubeconfig() {
+  local home file
+  home=$(getent passwd "$1" | cut -d: -f6) || return 0
+  file=$home/.kube/config
+  [[ -f $file && -f $PKI/ca.crt ]] || return 0
+  if is_of_this_cluster "$file"; then
+    rm -rf "$file" "$home/.kube/cache"
+    rmdir "$home/.kube" 2>/dev/null || true
+  fi
 }
 
 # is_of_this_cluster KUBECONFIG: succeeds if the file has this cluster and no other. A file with other clusters belongs to its owner, and is

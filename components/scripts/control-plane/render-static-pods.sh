@@ -2,23 +2,23 @@
 # Uses control-plane/control-plane-baseline.sh (BASELINE_MANIFESTS), control-plane/static-pods.sh (RENDERED).
 # Uses lib/commands.sh (RUN_AGAIN, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (STATE, note), lib/paths.sh (MANIFESTS).
 # Uses node/patches.sh (write_patches).
-# Reads the parameters KUBEADM_CONFIG, OWN_CONFIG, PATCHES, VERIFY_KUBELETS.
+# Reads the parameters VERIFY_KUBELETS.
 
-# This file has kubeadm's configuration while the step runs. STATE is kubeadm-ha's directory on the host.
+# This file has kubeadm's configuration while the step runs.
 SETTINGS_FILE=$STATE/kubeadm-settings.yaml
 # This copy also has the node's own settings and the patches. It is only for the manifests, and never goes into kubeadm's ConfigMap.
 OWN_SETTINGS_FILE=$STATE/kubeadm-own-settings.yaml
 
-# render_manifests: writes kubeadm's configuration and the patches, and lets kubeadm render the manifests into the directory RENDERED.
-# KUBEADM_CONFIG is the configuration of all nodes. OWN_CONFIG, if it is not empty, is the same with this node's own settings and patches.
+# render_manifests CONFIG OWN-CONFIG PATCHES: writes kubeadm's configuration and the patches, and lets kubeadm render into RENDERED.
+# CONFIG is the configuration of all nodes. OWN-CONFIG, if it is not empty, is the same with this node's own settings and patches.
 # The running manifests, in the directory MANIFESTS, are only read.
 render_manifests() {
-  local settings=$SETTINGS_FILE
-  write_if_changed "$SETTINGS_FILE" 0600 "$KUBEADM_CONFIG"
-  write_patches "$PATCHES"
-  if [[ -n $OWN_CONFIG ]]; then
+  local config=$1 own_config=$2 patches=$3 settings=$SETTINGS_FILE
+  write_if_changed "$SETTINGS_FILE" 0600 "$config"
+  write_patches "$patches"
+  if [[ -n $own_config ]]; then
     settings=$OWN_SETTINGS_FILE
-    write_if_changed "$settings" 0600 "$OWN_CONFIG"
+    write_if_changed "$settings" 0600 "$own_config"
   fi
   # The phases of `kubeadm init` would only warn of an unknown key, so the configuration is validated first.
   run_or_die "kubeadm rejects the settings" "correct kubernetes in the stack file, then $RUN_AGAIN; nothing was changed" \

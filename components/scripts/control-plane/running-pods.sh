@@ -1,8 +1,9 @@
 # Checks that a control plane node runs its static pods as their manifests say. The kubelet reads every file in the manifests' directory
 # whose name does not begin with a dot. If two files define the same pod, such as etcd.yaml and etcd.yaml.bak, the kubelet may run either.
-# Uses addons/manifests.sh (parse_manifest), control-plane/static-pods.sh (running_containers, static_pods).
+# Uses addons/manifests.sh (parse_manifest), control-plane/running-container.jq (JQ_RUNNING_CONTAINER).
+# Uses control-plane/static-pods.sh (running_containers, static_pods).
 # Uses control-plane/user-pods.sh (PRESENT_PODS, WANTED_PODS, parts_in, pods_in), lib/commands.sh (RUN_AGAIN), lib/lib.sh (STATE, die).
-# Uses lib/paths.sh (MANIFESTS, STOPPED_MANIFESTS), lib/wait.sh (wait_until).
+# Uses lib/paths.sh (MANIFESTS, STOPPED_MANIFESTS), lib/wait-and-print.sh (wait_and_print).
 
 # pod_in FILE: prints the manifest as JSON, and fails for a file that is no manifest. kubectl's errors are hidden: they may quote a secret.
 pod_in() {
@@ -12,7 +13,6 @@ pod_in() {
 # user_pod_parts container|file: prints the containers, or the paths of the files, of the user's static pods (the setting staticPods).
 user_pod_parts() {
   local list
-  # Both variables name files: PRESENT_PODS lists the pods that may be on this host, and WANTED_PODS those of the stack file (user-pods.sh).
   for list in "$PRESENT_PODS" "$WANTED_PODS"; do parts_in "$list" "$1" "$(pods_in "$list")"; done
 }
 
@@ -53,22 +53,20 @@ refuse_second_manifests() {
 
 # require_running_as_written: ends the step if a static pod of kubeadm runs with another image or other arguments than in its manifest.
 require_running_as_written() {
-  # runs_as_written sets `difference`.
   local name difference
   for name in $(static_pods); do
     # The kubelet may be replacing the pod, and gives an API server a minute to end.
-    wait_until 120 "$name to follow its manifest" runs_as_written "$name" && continue
+    difference=$(wait_and_print 120 "$name to follow its manifest" runs_as_written "$name") && continue
     refuse_second_manifests
-    die "$name does not run as $MANIFESTS/$name.yaml says: $difference" \
+    die "$name does not run as $MANIFESTS/$name.yaml says: ${difference:-not checked, because containerd or kubectl fails}" \
       "see \`journalctl -u kubelet\` on this host, and restart the kubelet, then $RUN_AGAIN; the next control plane nodes were not changed"
   done
 }
 
-# runs_as_written NAME: succeeds if the pod's running containers match its manifest, and otherwise sets the caller's `difference`. Whether
+# runs_as_written NAME: succeeds if the pod's running containers match its manifest, and prints any difference that it finds. Whether
 # the pod runs at all is for the smoke test to say.
 runs_as_written() {
   local ids id wanted running
-  difference="not checked, because containerd or kubectl fails"
   ids=$(running_containers "kube-system/$1-$HOST_NAME/$1") && wanted=$(pod_in "$MANIFESTS/$1.yaml") || return 1
   for id in $ids; do
     running=$(ctr -n k8s.io containers info "$id") || return 1
@@ -77,26 +75,15 @@ runs_as_written() {
 }
 
 # compare_container NAME POD-JSON CONTAINER-JSON: fails if the manifest and the running container differ in their image or arguments, and
-# sets the caller's `difference`. That text leaves out the arguments' values, which may be secret.
-# The kubelet expands variables such as $(NAME), so a text with a `$` may differ in the running container. If an argument's value has a `$`,
-# only its name is compared. If a name has a `$`, no argument is compared.
+# prints the difference. That text leaves out the arguments' values, which may be secret.
 compare_container() {
   local found wanted_image image arguments
-  # jq prints both images, and the names of the arguments that only one side has. $expanded has the names of the arguments with a `$`.
-  # shellcheck disable=SC2016 # These variables are jq's.
-  found=$(jq -rs --arg name "$1" '
-    def flag: split("=")[0];
-    (.[0].spec.containers[] | select(.name == $name)) as $wanted | .[1] as $running
-    | ($wanted.command + $wanted.args) as $written | [$written[] | select(contains("$")) | flag] as $expanded
-    | def comparable: if any($expanded[]; contains("$")) then [] else . end | map(if flag | IN($expanded[]) then flag else . end);
-    ($written | comparable) as $in_manifest | ($running.Spec.process.args | comparable) as $in_process
-    | (($in_manifest - $in_process) + ($in_process - $in_manifest)) as $differing
-    | [$wanted.image, $running.Image, ($differing | map(flag) | unique | join(", "))] | @tsv' <<<"$2$3") || return 1
+  found=$(jq -rs --arg name "$1" "$JQ_RUNNING_CONTAINER"' images_and_differing_flags($name)' <<<"$2$3") || return 1
   IFS=$'\t' read -r wanted_image image arguments <<<"$found"
   if ! is_same_image "$wanted_image" "$image"; then
-    difference="it has the image $image in place of $wanted_image"
+    echo "it has the image $image in place of $wanted_image"
   elif [[ -n $arguments ]]; then
-    difference="these arguments differ: $arguments"
+    echo "these arguments differ: $arguments"
   else
     return 0
   fi

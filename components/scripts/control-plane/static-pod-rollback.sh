@@ -33,7 +33,6 @@ roll_back_manifests_and_die() {
   # If another pod has failed, etcd was not rolled back, and works with its new manifest. The baseline must get that manifest, or a later
   # update would take it for a manual change.
   if [[ -f $FORMER_MANIFESTS/etcd.yaml && $failed != etcd ]]; then refresh_baseline_copies "$MANIFESTS/etcd.yaml"; fi
-  # end_work flushes the restored files to disk, and then deletes the copies.
   end_work "$FORMER_MANIFESTS"
   die "$failed does not work with the new settings: $said" \
     "correct kubernetes in the stack file, or this node's own settings, then $RUN_AGAIN;\

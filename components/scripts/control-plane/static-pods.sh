@@ -1,5 +1,4 @@
 # Stops, starts and replaces chosen static pods of kubeadm on a control plane node, such as etcd. The node's other pods keep running.
-# ADDRESS is this host's address, and STATE is kubeadm-ha's data directory on the host.
 # Uses api/kube.sh (api_answers), control-plane/control-plane-files.sh (WANTED_FILES, install_files).
 # Uses control-plane/failover-server.sh (CHOSEN_SERVER_FILE, end_cut_off_controller_manager, stand_in_for_kubelet).
 # Uses control-plane/running-pods.sh (refuse_second_manifests), etcd/etcdctl.sh (serves), lib/commands.sh (RUN_AGAIN, run_logged).
@@ -35,7 +34,6 @@ is_healthy() {
 
 # stop_stacked_etcd: stops this node's etcd member, and the API server that needs it.
 stop_stacked_etcd() {
-  # The step ends if a second file in MANIFESTS, such as etcd.yaml.bak, defines one of our pods: the kubelet would run the pod from there.
   refuse_second_manifests
   install -d -m 0700 "$STOPPED_MANIFESTS"
   without_kubelet stop_static_pods kube-apiserver etcd
@@ -104,10 +102,7 @@ without_kubelet() {
     stand_in=$!
   fi
   "$@"
-  # With `failover: fast`, a controller manager that reaches no API server is ended. It would otherwise remain the leader, miss the renewals
-  # of the nodes' Leases, and take all nodes for dead.
   end_cut_off_controller_manager
-  # The argument is the verb for systemctl: `start`, as opposed to `restart`.
   start_kubelet start
   [[ -z $stand_in ]] || kill "$stand_in" 2>/dev/null || true
   trap - EXIT

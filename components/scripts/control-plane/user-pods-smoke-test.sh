@@ -1,12 +1,10 @@
 # Checks that the pods of the setting staticPods work after a change, and puts their previous files back if the change has broken the pods
 # or the API's endpoint. A pod such as kube-vip may serve that endpoint, and the last functions let it do so during `kubeadm init`.
-# The file WANTED_PODS lists each pod's files and containers as the stack file wants them, and PRESENT_PODS those that may be on this host.
-# `parts_in LIST file NAMES` prints the paths of the named pods' files from such a list, and `parts_in LIST container NAMES` the containers.
 # Uses api/kube.sh (api_answers, kube), control-plane/static-pods.sh (running_containers, without_kubelet).
 # Uses control-plane/user-pods.sh (PRESENT_PODS, USER_PODS, WANTED_PODS, copy_below, install_user_pods, parts_in, pods_in, put_pod_file).
-# Uses control-plane/user-pods.sh (replace_user_pods), lib/commands.sh (RUN_AGAIN, run_logged), lib/fault.sh (FAULT).
-# Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (LOG, die, note), lib/wait.sh (wait_until).
-# Reads the parameters ENDPOINT.
+# Uses control-plane/user-pods.sh (replace_user_pods), lib/commands.sh (RUN_AGAIN, run_logged), lib/fault.sh (FAULT, fault).
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (LOG, die, note).
+# Uses lib/wait-and-print.sh (wait_and_print), lib/wait.sh (wait_until).
 
 # While pods change, this directory keeps what a rollback needs:
 #   names   the pods that change
@@ -16,13 +14,13 @@
 #   served  an empty file, if the API answered at the endpoint before the change
 FORMER_PODS=$USER_PODS/former
 
-# keep_former_pods NAMES: copies the files of these pods into FORMER_PODS. Copies from an interrupted run are older, and are not replaced.
+# keep_former_pods NAMES ENDPOINT: copies the files of these pods into FORMER_PODS. Copies from an interrupted run are older, and stay.
 keep_former_pods() {
   local path
   install -d -m 0700 "$FORMER_PODS" "$FORMER_PODS/files"
   touch "$PRESENT_PODS"
   [[ -f $FORMER_PODS/traces ]] || write_if_changed "$FORMER_PODS/traces" 0600 "$(<"$PRESENT_PODS")"
-  if api_answers "${ENDPOINT:?}" /readyz; then touch "$FORMER_PODS/served"; fi
+  if api_answers "$2" /readyz; then touch "$FORMER_PODS/served"; fi
   printf '%s\n' "$1" >>"$FORMER_PODS/names"
   # The loop covers the files that these pods have now, and the files that they will get.
   for path in $(parts_in "$PRESENT_PODS" file "$1") $(parts_in "$WANTED_PODS" file "$1"); do
@@ -33,14 +31,13 @@ keep_former_pods() {
   flush_to_disk "$FORMER_PODS"
 }
 
-# return_to_former_pods: rolls back to what keep_former_pods has kept, and then deletes FORMER_PODS.
+# return_to_former_pods ENDPOINT: rolls back to what keep_former_pods has kept, and then deletes FORMER_PODS.
 return_to_former_pods() {
   note "rolling back to the previous static pods"
-  # The kubelet is stopped, the pods are ended, write_former_pod_files puts their files back, and the kubelet starts again.
   without_kubelet replace_user_pods "$(<"$FORMER_PODS/names")" write_former_pod_files
   write_if_changed "$PRESENT_PODS" 0600 "$(<"$FORMER_PODS/traces")"
   # This only gives the endpoint time to return. The caller reports the failure that has led here.
-  endpoint_still_answers || true
+  endpoint_still_answers "$1" || true
   end_work "$FORMER_PODS"
 }
 
@@ -59,32 +56,35 @@ write_former_pod_files() {
   done
 }
 
-# endpoint_still_answers: succeeds if the API answers at the endpoint, or did not before the change either.
+# endpoint_still_answers ENDPOINT: succeeds if the API answers at the endpoint, or did not before the change either.
 endpoint_still_answers() {
-  [[ ! -f $FORMER_PODS/served ]] || wait_until 60 "the endpoint" api_answers "$ENDPOINT" /readyz
+  [[ ! -f $FORMER_PODS/served ]] || wait_until 60 "the endpoint" api_answers "$1" /readyz
 }
 
-# user_pods_work NAMES: waits until all containers of these pods have stayed up for ten seconds. If they do not, it fails, and leaves the
-# reason in the global variable FAULT.
+# user_pods_work NAMES: waits until all containers of these pods have stayed up for ten seconds. If they do not, it fails with a FAULT.
 user_pods_work() {
-  local containers failing=''
+  local containers failing
   containers=$(parts_in "$WANTED_PODS" container "$1")
   [[ -n $containers ]] || return 0
-  wait_until 90 "the static pods" containers_stay_up "$containers" && return
-  FAULT="the container $failing of a static pod does not stay up; $(container_logs "$failing")"
-  return 1
+  failing=$(wait_and_print 90 "the static pods" containers_stay_up "$containers") && return
+  fault "the container $failing of a static pod does not stay up; $(container_logs "$failing")"
 }
 
-# containers_stay_up CONTAINERS: succeeds if all of them run for ten seconds. Otherwise the caller's `failing` names the first that did not.
+# containers_stay_up CONTAINERS: succeeds if all of them run for ten seconds, and otherwise prints the first that did not.
 containers_stay_up() {
-  # The loop variable `failing` is deliberately not local. A container that has restarted during the sleep has another id.
+  local container
   local -A ids=()
-  for failing in $1; do
-    ids[$failing]=$(running_containers "$failing") && [[ -n ${ids[$failing]} ]] || return 1
+  for container in $1; do
+    if ids[$container]=$(running_containers "$container") && [[ -n ${ids[$container]} ]]; then continue; fi
+    echo "$container"
+    return 1
   done
   sleep 10
-  for failing in $1; do
-    [[ $(running_containers "$failing") == "${ids[$failing]}" ]] || return 1
+  for container in $1; do
+    # A container that has restarted during the sleep has another id.
+    [[ $(running_containers "$container") != "${ids[$container]}" ]] || continue
+    echo "$container"
+    return 1
   done
 }
 

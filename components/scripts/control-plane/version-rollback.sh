@@ -2,38 +2,33 @@
 # `update-control-plane` twice on each node: first with the parameter ROLLBACK, which selects a function here, and later as a normal update.
 # - ROLLBACK=in-turns calls roll_back_kubelet in a running cluster. Kubelets go back first, because none may be newer than an API server.
 # - ROLLBACK=in-place calls roll_back_in_place during the restore of a snapshot, while there is no API.
-# KUBERNETES_VERSION is the older version. render_manifests lets kubeadm write the static pods of that version into the directory RENDERED.
+# KUBERNETES_VERSION is the older version. The arguments CONFIG, OWN-CONFIG and PATCHES are those of render_manifests.
 # Uses api/kube.sh (kube), control-plane/control-plane-baseline.sh (BASELINE_MANIFESTS).
-# Uses control-plane/control-plane-update.sh (keep_present_baseline, repair_before_change, update_node_and_kubelet_configmap).
-# Uses control-plane/control-plane-update.sh (upload_configmap), control-plane/failover-server.sh (point_controller_manager_here).
+# Uses control-plane/control-plane-update.sh (keep_present_baseline, update_node_and_kubelet_configmap, upload_configmap).
+# Uses control-plane/failover-server.sh (point_controller_manager_here).
 # Uses control-plane/kubeadm-certificates.sh (issue_component_certificate).
 # Uses control-plane/kubeadm-upgrade.sh (kubeadm_configmap_version, write_kubeadm_configmap).
 # Uses control-plane/render-static-pods.sh (SETTINGS_FILE, delete_rendered_files, render_manifests).
 # Uses control-plane/running-pods.sh (refuse_second_manifests).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (RENDERED, add_wanted_files_to_rendered, replace_static_pods, static_pods, without_kubelet, works).
-# Uses etcd/stacked-etcd.sh (find_stacked_etcd), etcd/voters.sh (can_lose_voters, correct_checkpoint, refuse_lost_voters).
-# Uses host/membership.sh (is_set_up, joined_before), lib/commands.sh (RUN_AGAIN), lib/files.sh (write_file), lib/flush.sh (end_work).
-# Uses lib/lib.sh (LOG, die, note), lib/paths.sh (FORMER_MANIFESTS, KUBEADM_PKI, MANIFESTS, STOPPED_MANIFESTS).
-# Uses lib/versions.sh (later_minor), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
+# Uses etcd/etcdctl.sh (healthy_member), etcd/stacked-etcd.sh (die_without_stacked_member, stacked_hosts).
+# Uses etcd/voters.sh (can_lose_voters, correct_checkpoint, refuse_lost_voters), host/membership.sh (is_set_up, joined_before).
+# Uses lib/commands.sh (RUN_AGAIN), lib/files.sh (write_file), lib/flush.sh (end_work), lib/lib.sh (LOG, die, note).
+# Uses lib/paths.sh (FORMER_MANIFESTS, KUBEADM_PKI, MANIFESTS, STOPPED_MANIFESTS), lib/versions.sh (later_minor).
+# Uses lib/wait-and-print.sh (wait_and_print), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
 # Uses node/kubelet.sh (KUBELET_PACKAGES, kubelet_version), node/rejoin.sh (rejoin_control_plane, replace_kubelet_in_place).
 # Uses os/debian.sh (has_downloads).
-# Reads the parameters KUBEADM_CONFIG, OWN_CONFIG.
 
-# roll_back_kubelet: takes only the kubelet back, and leaves the static pods to the normal update. It also rewrites the ConfigMaps
-# kubeadm-config and kubelet-config in the form that the older kubeadm can read, because the workers go back next.
+# roll_back_kubelet CONFIG OWN-CONFIG PATCHES: takes only the kubelet back, and leaves the static pods to the normal update. It also
+# rewrites the ConfigMaps kubeadm-config and kubelet-config in the form that the older kubeadm can read, because the workers go back next.
 roll_back_kubelet() {
-  local cluster_version running_kubelet
-  # The host's baseline, with which `kubeadm-ha drift` compares it, stays as it is in this step.
-  keep_present_baseline
-  # This makes sure that the kubelet, the API and etcd work. It sets HOST_HAS_JOINED to `no` on a host that has yet to join.
-  repair_before_change
-  [[ $HOST_HAS_JOINED == yes ]] || return 0
-  render_manifests
+  local config=$1 cluster_version running_kubelet
+  render_manifests "$@"
   protect_etcd_voters
   # The ConfigMap kubeadm-config keeps the newer version number, because the API servers still have that version.
   cluster_version=$(kubeadm_configmap_version)
-  write_kubeadm_configmap "$cluster_version"
+  write_kubeadm_configmap "$config" "$cluster_version"
   reissue_kubelet_client
   # With `failover: fast`, the controller manager uses the load balancer. It is pointed at this node's API server, because it must not
   # talk to the other API servers once they are older than itself.
@@ -54,16 +49,18 @@ roll_back_kubelet() {
 # protect_etcd_voters: etcd 3.6 can forget voting members when it restarts (etcd/voters.sh). This lets the member save its voters, and
 # ends the step if it would still lose any. etcd only restarts late in a rollback, but a refusal must come before any node has gone back.
 protect_etcd_voters() {
-  if [[ $ETCD_TOPOLOGY == stacked ]] && can_lose_voters; then
-    find_stacked_etcd
-    correct_checkpoint
-    refuse_lost_voters
-  fi
+  local hosts asked
+  [[ $ETCD_TOPOLOGY == stacked ]] && can_lose_voters || return 0
+  hosts=$(stacked_hosts)
+  asked=$(healthy_member "$hosts") || die_without_stacked_member
+  correct_checkpoint "$asked"
+  refuse_lost_voters "$hosts"
 }
 
-# roll_back_in_place: gives the kubelet and the static pods the older version before a restore starts them. It runs no smoke test, because
-# there is no API yet.
+# roll_back_in_place CONFIG OWN-CONFIG PATCHES: gives the kubelet and the static pods the older version before a restore starts them. It
+# runs no smoke test, because there is no API yet.
 roll_back_in_place() {
+  local config=$1 own_config=$2
   keep_present_baseline
   # A new or reinstalled machine has nothing to roll back.
   is_set_up && joined_before || return 0
@@ -72,12 +69,11 @@ roll_back_in_place() {
     return
   fi
   refuse_second_manifests
-  render_manifests
+  render_manifests "$@"
   add_wanted_files_to_rendered
   note "rolling back to Kubernetes $KUBERNETES_VERSION in place"
   reissue_kubelet_client
-  # without_kubelet stops the kubelet while the function runs.
-  without_kubelet replace_control_plane
+  without_kubelet replace_control_plane "${own_config:-$config}"
   delete_rendered_files
 }
 
@@ -86,8 +82,8 @@ is_rolled_back_in_place() {
   ! has_downloads "$KUBELET_PACKAGES" && grep -qs "kube-apiserver:v$KUBERNETES_VERSION$" "$MANIFESTS/kube-apiserver.yaml"
 }
 
-# replace_control_plane: installs the rendered manifests and the older kubelet. The restore has stopped some static pods by moving their
-# manifests to STOPPED_MANIFESTS. These manifests are replaced there, so their pods stay stopped.
+# replace_control_plane CONFIG: installs the rendered manifests and the older kubelet. The restore has stopped some static pods by moving
+# their manifests to STOPPED_MANIFESTS. These manifests are replaced there, so their pods stay stopped.
 replace_control_plane() {
   local name running=()
   for name in $(static_pods); do
@@ -106,9 +102,7 @@ replace_control_plane() {
   # This deletes the backup copies of the manifests that an interrupted update may have left.
   end_work "$FORMER_MANIFESTS"
   replace_static_pods "$RENDERED" "${running[@]}"
-  # rejoin_control_plane is the function that gives the kubelet its configuration without the API. OWN_CONFIG is kubeadm's configuration
-  # with this node's own settings, and is empty if the node has none.
-  replace_kubelet_in_place rejoin_control_plane "${OWN_CONFIG:-$KUBEADM_CONFIG}"
+  replace_kubelet_in_place rejoin_control_plane "$1"
 }
 
 # reissue_kubelet_client: makes sure that the API server's client certificate for kubelets names an administrators' group. A newer kubeadm
@@ -124,15 +118,18 @@ reissue_kubelet_client() {
 await_former_kube_proxy() {
   local nodes
   later_minor "$1" "$KUBERNETES_VERSION" || return 0
-  wait_until 600 "kube-proxy's rollback" has_no_kube_proxy "$1" ||
+  nodes=$(wait_and_print 600 "kube-proxy's rollback" has_no_kube_proxy "$1") ||
     die "kube-proxy must not be newer than an API server, and is not back at $KUBERNETES_VERSION on: $(in_one_line "${nodes:-any node that the API shows}")" \
       "see \`kubectl -n kube-system rollout status daemonset kube-proxy\`, then $RUN_AGAIN; no API server was changed"
 }
 
-# has_no_kube_proxy VERSION: succeeds if no pod of kube-proxy has this minor version, and otherwise lists their nodes in the caller's
-# `nodes`. A pod that is being deleted does not count, because its node may be down.
+# has_no_kube_proxy VERSION: succeeds if no pod of kube-proxy has this minor version, and otherwise prints their nodes. A pod that is being
+# deleted does not count, because its node may be down.
 has_no_kube_proxy() {
+  local nodes
   nodes=$(kube -n kube-system get pods -l k8s-app=kube-proxy -o json | jq -r --arg tag ":v${1%.*}." '.items[]
     | select(.metadata.deletionTimestamp == null and .metadata.ownerReferences[0].name == "kube-proxy").spec
-    | select(.containers[0].image | contains($tag)).nodeName') && [[ -z $nodes ]]
+    | select(.containers[0].image | contains($tag)).nodeName') || return 1
+  echo "$nodes"
+  [[ -z $nodes ]]
 }

@@ -1,13 +1,10 @@
 # What the steps on the hosts of an external etcd share: our record in etcd (the keys below kubeadm-ha/), the member's certificates, and its
-# systemd service. MEMBERS is the steps' parameter with a line `NAME ADDRESS …` for each member in the stack file.
-# etcdctl.sh has the functions that also suit a stacked etcd. Its find_healthy_member searches the hosts in ETCD_HOSTS, and sets
-# HEALTHY_MEMBER to the address that later requests go to.
-# Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, find_healthy_member, has_data, recorded_etcd_members).
+# systemd service.
+# Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, has_data, healthy_member, recorded_etcd_members).
 # Uses etcd/former-etcd.sh (refuse_former_etcd), lib/commands.sh (ETCD_IS_FULL, RUN_AGAIN, cannot_check, run_logged, run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (LOG, PKI, STATE, die), lib/members.sh (refuse_unknown_members).
 # Uses lib/paths.sh (ETCD_DATA, ETCD_MEMBER, ETCD_PKI), lib/records.sh (pick), lib/reload.sh (need_reload, write_unit).
-# Uses lib/wait.sh (wait_until).
-# Reads the parameters ETCD_ENVIRONMENT, ETCD_UNIT, ETCD_VERSION, MEMBERS.
+# Uses lib/wait-and-print.sh (wait_and_print).
 
 ETCD_SETTINGS=/etc/etcd/etcd.env
 ETCD_SERVICE=/etc/systemd/system/etcd.service
@@ -25,63 +22,60 @@ is_our_etcd() {
   [[ $code == 200 ]]
 }
 
-# require_majority: waits until a member among MEMBERS is healthy. It ends the step if none is, or if that member is another cluster's.
-require_majority() {
-  ETCD_HOSTS=$MEMBERS
-  wait_until 90 "etcd's quorum" find_healthy_member || die_without_majority
-  refuse_another_etcd
+# await_healthy_member HOSTS: prints the address of a member that serves, and fails if none does in time.
+await_healthy_member() {
+  wait_and_print 90 "etcd's quorum" healthy_member "$1"
 }
 
-# die_without_majority: ends the step when no member serves, and reports how many of them run.
+# die_without_majority HOSTS: ends the step when no member serves, and reports how many of them run.
 die_without_majority() {
   local advice="bring back enough etcd members for quorum, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/repair/disaster-recovery.md"
   local name address running=() count=0
-  # The loop reads the name and address of each member in MEMBERS.
   while read -r name address; do
     count=$((count + 1))
     if is_our_etcd "$address"; then running+=("$name"); fi
-  done < <(pick host 'name address' <<<"$MEMBERS")
+  done < <(pick host 'name address' <<<"$1")
   ((${#running[@]} > 0)) || die "no etcd member answers; nothing was started" "$advice"
   die "etcd has no quorum: ${#running[@]} of the $count members in the stack file can be reached (${running[*]});\
  nothing was changed" "$advice"
 }
 
-# refuse_unknown_etcd_members NAMES: ends the step if etcd has a recorded member that is not among these names.
+# refuse_unknown_etcd_members ASKED NAMES: ends the step if etcd has a recorded member that is not among these names.
 refuse_unknown_etcd_members() {
   local recorded
-  recorded=$(recorded_etcd_members)
-  refuse_unknown_members "$recorded" "$1"
+  recorded=$(recorded_etcd_members "$1")
+  refuse_unknown_members "$recorded" "$2"
 }
 
-# write_etcd_record FIELD TEXT: writes the key kubeadm-ha/FIELD. It tries twice, because a leader that dies does not confirm a write.
+# write_etcd_record ASKED FIELD TEXT: writes the key kubeadm-ha/FIELD. It tries twice, because a leader that dies does not confirm a write.
 write_etcd_record() {
-  local write=(etcdctl_at "$HEALTHY_MEMBER" put "kubeadm-ha/$1" "$2")
+  local write=(etcdctl_at "$1" put "kubeadm-ha/$2" "$3")
   "${write[@]}" >>"$LOG" 2>&1 || run_or_die "etcd does not accept a write" \
     "see that enough of its members are healthy for quorum, then $RUN_AGAIN" "${write[@]}"
 }
 
-# refuse_another_etcd: ends the step if the etcd that answers belongs to an earlier cluster of this stack, which has the same CA.
+# refuse_another_etcd ASKED: ends the step if the etcd that answers belongs to an earlier cluster of this stack, which has the same CA.
 refuse_another_etcd() {
   local id
-  id=$(etcd_record cluster)
-  [[ -n $id ]] || die "the etcd at $HEALTHY_MEMBER has no record of kubeadm-ha: its initialization was interrupted; nothing was changed" \
+  id=$(etcd_record "$1" cluster)
+  [[ -n $id ]] || die "the etcd at $1 has no record of kubeadm-ha: its initialization was interrupted; nothing was changed" \
     "put the host with that address first in etcd.hosts, then run \`pulumi up --replace '**Command::*-etcd-init'\`"
-  [[ $id == "$CLUSTER_ID" ]] || die "the etcd at $HEALTHY_MEMBER belongs to another cluster (id $id); nothing was changed" \
+  [[ $id == "$CLUSTER_ID" ]] || die "the etcd at $1 belongs to another cluster (id $id); nothing was changed" \
     "check which machine has that address"
 }
 
-# refuse_alarms: ends the step at once if etcd has an alarm. A full store accepts no write until somebody has made room, so waiting would
-# not help.
+# refuse_alarms ASKED: ends the step at once if etcd has an alarm. A full store accepts no write until somebody has made room, so waiting
+# would not help.
 refuse_alarms() {
   local id kind name listed alarms=''
   # etcd is asked twice, because a leader that dies does not answer.
-  listed=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") || listed=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") ||
+  listed=$(etcdctl_at "$1" alarm list 2>>"$LOG") || listed=$(etcdctl_at "$1" alarm list 2>>"$LOG") ||
     cannot_check "whether etcd has an alarm: $(tail -n 1 "$LOG" | cut -c 1-300)" "see that enough of its members are healthy for quorum"
   # The sed below the loop turns each line `memberID:123 alarm:NOSPACE` into `123 NOSPACE`.
   while read -r id kind; do
     [[ -n $id ]] || continue
     # An alarm has the id in decimal digits, and the list of members has it in hexadecimal ones.
-    name=$(etcd_members | pick etcd name id="$(printf '%x' "$id")")
+    name=$(etcd_members "$1" | pick etcd name id="$(printf '%x' "$id")")
     alarms+="${alarms:+, }$kind on ${name:-the member $id}"
   done <<<"$(sed -n 's/^memberID:\([0-9]*\) *alarm:\([A-Z]*\).*/\1 \2/p' <<<"$listed")"
   case $alarms in
@@ -103,7 +97,6 @@ stored_member_id() {
 # refuse_unknown_data: ends the step if this host has etcd data that this stack did not write, because those must not be deleted. Our own
 # member's data pass: they are worthless once etcd has removed the member.
 refuse_unknown_data() {
-  # This ends the step if the host is adopted, and its member still runs as the user's own service.
   refuse_former_etcd
   has_data || return 0
   # The data are ours if they belong to our member, or to an initialization of this cluster that was interrupted.
@@ -134,20 +127,20 @@ install_file() {
   mv -f "$ETCD_PKI/$1.new" "$ETCD_PKI/$1"
 }
 
-# configure_member: writes etcd's settings and unit, and links the programs of the wanted release into /usr/local/bin.
+# configure_member VERSION SETTINGS UNIT: writes etcd's settings and unit, and links the programs of that release into /usr/local/bin.
 configure_member() {
-  local name link program
+  local version=$1 settings=$2 unit=$3 name link program
   for name in etcd etcdctl etcdutl; do
-    link=/usr/local/bin/$name program=/opt/etcd/v$ETCD_VERSION/$name
+    link=/usr/local/bin/$name program=/opt/etcd/v$version/$name
     [[ $(readlink "$link") != "$program" ]] || continue
     [[ ! -e $link || $(readlink "$link") == /opt/etcd/* ]] || die "$link is in the way: kubeadm-ha did not install it" "move it away"
     ln -sfn "$program" "$link.new"
     mv -Tf "$link.new" "$link"
   done
-  write_if_changed "$ETCD_SETTINGS" 0644 "$ETCD_ENVIRONMENT"
+  write_if_changed "$ETCD_SETTINGS" 0644 "$settings"
   # systemd must also be reloaded if somebody has changed a drop-in of the unit. need_reload leaves a reminder for that.
   [[ $(systemctl show -p NeedDaemonReload --value etcd) != yes ]] || need_reload systemd
-  write_unit "$ETCD_SERVICE" <<<"${ETCD_UNIT%$'\n'}"
+  write_unit "$ETCD_SERVICE" <<<"${unit%$'\n'}"
 }
 
 # start_etcd: starts the service without waiting, because it is only ready once etcd has found a leader. The caller waits for that.

@@ -1,5 +1,4 @@
 # Installs etcd, etcdctl and etcdutl on a control plane node during its preparation, so that steps can use them outside etcd's container.
-# They go into LIBRARY, which is /usr/local/lib/kubeadm-ha.
 # Uses containerd/image-files.sh (unpack_from_image), containerd/images.sh (fetch_image, kubeadm_images), etcd/snapshots.sh (can_restore).
 # Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (LIBRARY, LOG, STATE), lib/paths.sh (STOPPED_MANIFESTS).
 
@@ -13,7 +12,6 @@ install_etcd_programs() {
   unpack_etcd "$image"
   for name in etcd etcdctl; do run_logged install -C -m 0755 "$folder/usr/local/bin/$name" "$LIBRARY/$name"; done
   # Older images have no etcdutl. Before etcd 3.6, etcdctl has the same commands, and is installed under that name instead.
-  # `can_restore [PROGRAM]` tests whether a program in LIBRARY, by default etcdutl, has `snapshot restore --bump-revision`.
   etcdutl=$folder/usr/local/bin/etcdutl
   if [[ ! -e $etcdutl ]] && can_restore etcdctl; then etcdutl=$LIBRARY/etcdctl; fi
   if [[ -e $etcdutl ]]; then
@@ -38,17 +36,19 @@ unpack_etcd() {
   fi
 }
 
-# find_own_etcd: sets OWN_ETCD to the path of an etcd binary with the same minor version as this host's member, which a restore has
-# stopped. The binary in LIBRARY may be too new, because the same run may also upgrade etcd. The caller removes ETCD_IMAGE afterwards.
-# shellcheck disable=SC2034 # the caller reads it
-find_own_etcd() {
-  local image minor
-  OWN_ETCD=$LIBRARY/etcd
+# run_with_own_etcd COMMAND ARGUMENT...: runs `COMMAND ETCD ARGUMENT...`, where ETCD is a binary with the same minor version as this host's
+# member, which a restore has stopped. The binary in LIBRARY may be too new, because the same run may also upgrade etcd.
+run_with_own_etcd() {
+  local image minor etcd=$LIBRARY/etcd
   # The stopped member's manifest names its image. If there is no manifest, the binary in LIBRARY is used.
-  image=$(sed -n 's/^ *image: //p' "$STOPPED_MANIFESTS/etcd.yaml" 2>>"$LOG") || return 0
-  minor=$("$OWN_ETCD" --version | grep -oP '^etcd Version: \K\d+\.\d+\.')
-  # That binary will also do if the image's tag begins with its minor version, as in `:3.6.` or `:v3.6.`.
-  [[ $image != *:?(v)"$minor"* ]] || return 0
-  unpack_etcd "$image"
-  OWN_ETCD=$ETCD_IMAGE/usr/local/bin/etcd
+  if image=$(sed -n 's/^ *image: //p' "$STOPPED_MANIFESTS/etcd.yaml" 2>>"$LOG"); then
+    minor=$("$etcd" --version | grep -oP '^etcd Version: \K\d+\.\d+\.')
+    # The image's tag begins with its minor version, as in `:3.6.` or `:v3.6.`.
+    if [[ $image != *:?(v)"$minor"* ]]; then
+      unpack_etcd "$image"
+      etcd=$ETCD_IMAGE/usr/local/bin/etcd
+    fi
+  fi
+  "$1" "$etcd" "${@:2}"
+  rm -rf "$ETCD_IMAGE"
 }

@@ -1,7 +1,7 @@
 # Replaces the user's own ("former") etcd service with ours when an etcd host is adopted, and puts the user's service back if ours fails.
 # The step prepare-etcd calls remember_former_etcd. The step join-etcd calls save_former_files and replace_former_files, and then
 # forget_former_etcd, or return_former_files after a failure. Each function can run again after an interruption anywhere in this file
-# (docs/develop/design.md#taking-over-an-external-etcd). UNITS is /etc/systemd/system, and ETCD_DATA is our data directory, /var/lib/etcd.
+# (docs/develop/design.md#taking-over-an-external-etcd).
 # Uses etcd/etcd-member.sh (ETCD_SETTINGS, configure_member, install_certificates), host/adoption.sh (BEFORE_ADOPTION).
 # Uses inspection/etcd-service.sh (etcd_data_folder, find_etcd_service), lib/commands.sh (RUN_AGAIN, cannot_check, run_logged).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (LOG, STATE, die), lib/paths.sh (ETCD_DATA, ETCD_PKI).
@@ -33,13 +33,14 @@ remember_former_etcd() {
   write_if_changed "$FORMER_ETCD/service" 0600 "$ETCD_PROCESS_UNIT $(stat -c %u:%g "$folder/member") $folder"
 }
 
-read_former_etcd() {
-  read -r FORMER_UNIT FORMER_OWNER FORMER_DATA <"$FORMER_ETCD/service"
+# former_unit: prints the name of the user's systemd unit.
+former_unit() {
+  cut -d ' ' -f 1 "$FORMER_ETCD/service"
 }
 
 # former_and_our_units: prints the user's unit, and ours if that has another name.
 former_and_our_units() {
-  printf '%s\n' "$FORMER_UNIT" etcd.service | uniq
+  printf '%s\n' "$(former_unit)" etcd.service | uniq
 }
 
 # files_in_the_way: prints the paths that we replace or remove, except the unit files. The user's drop-ins are among them, because they
@@ -86,17 +87,18 @@ mask_both_units() {
   run_logged systemctl daemon-reload
 }
 
-# replace_former_files: moves the data to our place, and installs our files. It leaves our unit enabled, and stopped.
+# replace_former_files VERSION SETTINGS UNIT: moves the data to our place, and installs our files. It leaves our unit enabled, and stopped.
 replace_former_files() {
-  local path
+  local path data
+  read -r _ _ data <"$FORMER_ETCD/service"
   mask_both_units
   while read -r path; do rm -rf "$path"; done < <(files_in_the_way)
   mkdir -p "$ETCD_DATA"
-  move_member "$FORMER_DATA" "$ETCD_DATA"
+  move_member "$data" "$ETCD_DATA"
   run_logged chown -R etcd:etcd "$ETCD_DATA"
   restrict_etcd_files
   install_certificates
-  configure_member
+  configure_member "$@"
   run_logged systemctl enable etcd
 }
 
@@ -127,10 +129,11 @@ restrict_etcd_files() {
 
 # return_former_files: puts the user's files back, and starts the user's service. The unit file comes last, after all that the unit needs.
 return_former_files() {
-  local path mode unit
+  local path mode unit owner data
+  read -r _ owner data <"$FORMER_ETCD/service"
   mask_both_units
-  if [[ -d $ETCD_DATA ]]; then run_logged chown -R "$FORMER_OWNER" "$ETCD_DATA"; fi
-  [[ -e $FORMER_DATA/member ]] || move_member "$ETCD_DATA" "$FORMER_DATA"
+  if [[ -d $ETCD_DATA ]]; then run_logged chown -R "$owner" "$ETCD_DATA"; fi
+  [[ -e $data/member ]] || move_member "$ETCD_DATA" "$data"
   while read -r path; do
     rm -rf "$path"
     return_former_file "$path"
@@ -162,8 +165,8 @@ return_former_file() {
 }
 
 start_former_etcd() {
-  systemctl reset-failed "$FORMER_UNIT" 2>>"$LOG" || true
-  run_logged systemctl start --no-block "$FORMER_UNIT"
+  systemctl reset-failed "$(former_unit)" 2>>"$LOG" || true
+  run_logged systemctl start --no-block "$(former_unit)"
 }
 
 # forget_former_etcd: ends the takeover with a single rename, which moves the copies of the user's files to BEFORE_ADOPTION. If the copies

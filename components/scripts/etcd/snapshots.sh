@@ -1,7 +1,6 @@
 # Creates, verifies and rotates the snapshots of etcd on this host, for backups and before risky changes. A snapshot's name has the time,
-# the host and etcd's revision, as in 20260105T030000Z-cp1-r4711.db. STATE is kubeadm-ha's data directory on the host, and LIBRARY has its
-# programs, such as etcdutl.
-# Uses etcd/etcdctl.sh (etcdctl_at, status_field), host/adoption.sh (BEFORE_ADOPTION, was_adopted).
+# the host and etcd's revision, as in 20260105T030000Z-cp1-r4711.db.
+# Uses etcd/etcdctl.sh (etcdctl_at, etcdctl_within, status_field), host/adoption.sh (BEFORE_ADOPTION, was_adopted).
 # Uses lib/commands.sh (run_logged, run_or_die), lib/lib.sh (LIBRARY, LOG, STATE, STEP, as_number, die, note, warn).
 # Reads the parameters SNAPSHOTS_KEPT, SNAPSHOTS_MIB.
 
@@ -12,6 +11,8 @@ BACKUP_SETTINGS_FILE=$STATE/backup.env
 BACKUP_WARNINGS=$STATE/backup-warnings
 # Other scripts print this fix if can_restore fails.
 GET_ETCDUTL="copy etcdutl from the release archive of your etcd (3.5.10 or later) to $LIBRARY/etcdutl on every etcd member"
+# The name of the snapshot that this step has taken, if any. One snapshot covers all changes of a step.
+TAKEN_SNAPSHOT=''
 
 # can_restore [PROGRAM]: succeeds if PROGRAM (default: etcdutl) has the commands that a restore needs. It searches the help text, because
 # the exit code proves nothing: etcdctl also succeeds for a command that it lacks.
@@ -75,16 +76,15 @@ newest_record() {
   awk -v limit=$((EPOCHSECONDS + 300)) 'NF && $2 <= limit { print $2, $3 }' | sort -n | tail -n 1
 }
 
-# create_snapshot ADDRESS: takes a snapshot of the etcd member there, and sets SNAPSHOT to its name. Older snapshots are only deleted after
-# the new one is verified.
+# create_snapshot ADDRESS: takes a snapshot of the etcd member there. Older snapshots are only deleted after the new one is verified.
 create_snapshot() {
   local new=$SNAPSHOTS/new.$$ revision
   install -d -m 0700 "$SNAPSHOTS"
   # Interrupted runs leave such files. Only old ones are deleted, because another step may be writing one now.
   find "$SNAPSHOTS" -name 'new.*' -mmin +120 -delete
-  refuse_full_disk "$1"
-  ETCDCTL_SECONDS=1800 run_or_die "etcd creates no snapshot" "see that the etcd member at $1 is healthy" \
-    etcdctl_at "$1" --command-timeout=30m snapshot save "$new"
+  refuse_full_disk "$1" "$SNAPSHOTS"
+  run_or_die "etcd creates no snapshot" "see that the etcd member at $1 is healthy" \
+    etcdctl_within 1800 "$1" --command-timeout=30m snapshot save "$new"
   if ! has_valid_checksum "$new"; then
     rm -f "$new"
     die "the new snapshot of etcd is damaged; it was deleted, and the older ones were kept" "check the disk and etcd's log on $HOST_NAME"
@@ -96,39 +96,43 @@ create_snapshot() {
     die "etcdutl cannot check the new snapshot: $(tail -n 1 "$LOG" | cut -c 1-300)" \
       "check the disk and etcd's log on $HOST_NAME; the snapshot was kept as $SNAPSHOTS/unchecked.db, and so were the older ones"
   fi
-  SNAPSHOT=$(date -u +%Y%m%dT%H%M%SZ)-$HOST_NAME-r$revision.db
+  TAKEN_SNAPSHOT=$(date -u +%Y%m%dT%H%M%SZ)-$HOST_NAME-r$revision.db
   sync -d "$new"
-  mv -f "$new" "$SNAPSHOTS/$SNAPSHOT"
+  mv -f "$new" "$SNAPSHOTS/$TAKEN_SNAPSHOT"
   sync -d "$SNAPSHOTS"
   rm -f "$SNAPSHOTS/unchecked.db"
-  note "created $SNAPSHOT"
+  note "created $TAKEN_SNAPSHOT"
   delete_old_snapshots
 }
 
-# snapshot_before WHAT: takes a snapshot before a change of etcd, unless this step has already taken one, or backups are disabled.
-# The caller must have set HEALTHY_MEMBER, the address of a member that works (find_healthy_member in etcd/etcdctl.sh).
+# taken_snapshot: prints the name of the snapshot that this step has taken, or nothing.
+taken_snapshot() {
+  printf '%s' "$TAKEN_SNAPSHOT"
+}
+
+# snapshot_before ASKED WHAT: takes a snapshot before a change of etcd, unless this step has already taken one, or backups are disabled.
 snapshot_before() {
-  if [[ -n ${SNAPSHOT:-} ]] || ! load_backup_settings; then return 0; fi
-  note "a snapshot before $1"
-  create_snapshot "$HEALTHY_MEMBER"
+  if [[ -n $TAKEN_SNAPSHOT ]] || ! load_backup_settings; then return 0; fi
+  note "a snapshot before $2"
+  create_snapshot "$1"
 }
 
-# snapshot_before_takeover: takes a snapshot before a cluster is adopted. A hard link in BEFORE_ADOPTION, the directory with the host's
-# previous configuration, keeps that snapshot after the rotation has deleted it.
+# snapshot_before_takeover ASKED: takes a snapshot before a cluster is adopted. A hard link in BEFORE_ADOPTION keeps that snapshot after the
+# rotation has deleted it.
 snapshot_before_takeover() {
-  snapshot_before "the takeover"
-  if [[ -n ${SNAPSHOT:-} ]] && was_adopted; then run_logged cp -lf "$SNAPSHOTS/$SNAPSHOT" "$BEFORE_ADOPTION/etcd.db"; fi
+  snapshot_before "$1" "the takeover"
+  if [[ -n $TAKEN_SNAPSHOT ]] && was_adopted; then run_logged cp -lf "$SNAPSHOTS/$TAKEN_SNAPSHOT" "$BEFORE_ADOPTION/etcd.db"; fi
 }
 
-# refuse_full_disk ADDRESS: ends the step if a snapshot could fill the disk, which would stop etcd. As much space as the snapshot takes must
-# be left afterwards, and at least 1 GiB.
+# refuse_full_disk ADDRESS DIRECTORY: ends the step if a snapshot could fill that disk, which would stop etcd. As much space as the snapshot
+# takes must be left afterwards, and at least 1 GiB.
 refuse_full_disk() {
   local size free needed
   size=$(etcdctl_at "$1" endpoint status -w fields 2>>"$LOG" | status_field DBSize | as_number)
   size=$((${size:-0} / 1024 / 1024 + 1))
-  free=$(df -B1M --output=avail "$SNAPSHOTS" | tail -n 1 | as_number)
+  free=$(df -B1M --output=avail "$2" | tail -n 1 | as_number)
   needed=$((size + (size > 1024 ? size : 1024)))
-  ((free >= needed)) || die "no snapshot of etcd: it needs $size MiB, and only $free MiB are free in $SNAPSHOTS; $needed must be free" \
+  ((free >= needed)) || die "no snapshot of etcd: it needs $size MiB, and only $free MiB are free in $2; $needed must be free" \
     "make room there, or delete old snapshots (to continue without a snapshot: backup.enabled: false)"
 }
 
@@ -170,10 +174,10 @@ delete_old_snapshots() {
   done
 }
 
-# deletion_order: prints all snapshots except the new SNAPSHOT, in the order of deletion. Usually the lowest revision goes first. But if
+# deletion_order: prints all snapshots except the new one, in the order of deletion. Usually the lowest revision goes first. But if
 # somebody has rolled etcd back by hand, old snapshots have higher revisions than the new one. Those come first, or they would stay forever.
 deletion_order() {
-  snapshot_names | awk -v new="$SNAPSHOT" '
+  snapshot_names | awk -v new="$TAKEN_SNAPSHOT" '
     $0 == new { is_after_new = 1; next }
     is_after_new { print; next }
     { older = older $0 "\n" }

@@ -1,14 +1,22 @@
-# Finds a member of a stacked etcd.
-# Uses api/cluster-record.sh (cluster_record), etcd/etcdctl.sh (find_healthy_member), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die).
-# Uses lib/records.sh (pick).
-# Reads the parameters MEMBERS.
+# Finds the members of a stacked etcd.
+# Uses api/cluster-record.sh (cluster_record), etcd/etcdctl.sh (healthy_member), etcd/quorum.sh (can_restart).
+# Uses etcd/release-member.sh (release_member), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die), lib/records.sh (pick).
 
-# find_stacked_etcd [EXCEPT-ADDRESS]: sets HEALTHY_MEMBER to the address of a control plane node whose etcd serves, or ends the step. It
-# tries the nodes in the cluster's record, and those that the stack file wants (the step's parameter MEMBERS).
-find_stacked_etcd() {
-  # find_healthy_member tries the hosts in ETCD_HOSTS, a line `NAME ADDRESS` each. awk drops the duplicates.
-  ETCD_HOSTS=$(printf '%s\n' "$(cluster_record members)" "${MEMBERS:-}" |
-    pick member 'name address' role=control-plane | awk '!seen[$0]++')
-  find_healthy_member "${1:-}" || die "etcd has no quorum, or no member can be reached" \
-    "start the other control planes, then $RUN_AGAIN"
+# stacked_hosts [WANTED]: prints `NAME ADDRESS` for each control plane node in the cluster's record, and in these lines of the stack file.
+# shellcheck disable=SC2120 # check-members passes them
+stacked_hosts() {
+  printf '%s\n' "$(cluster_record members)" "${1:-}" | pick member 'name address' role=control-plane | awk '!seen[$0]++'
+}
+
+# die_without_stacked_member: ends the step after healthy_member has found none among stacked_hosts.
+die_without_stacked_member() {
+  die "etcd has no quorum, or no member can be reached" "start the other control planes, then $RUN_AGAIN"
+}
+
+# release_stacked_member: makes it safe to restart this node's member.
+release_stacked_member() {
+  local hosts asked
+  hosts=$(stacked_hosts)
+  asked=$(healthy_member "$hosts" "$ADDRESS") || die_without_stacked_member
+  release_member "$asked" "$hosts" can_restart
 }

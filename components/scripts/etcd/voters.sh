@@ -6,33 +6,31 @@
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, status_field), lib/commands.sh (RUN_AGAIN, cannot_check).
 # Uses lib/lib.sh (LOG, die, note), lib/paths.sh (ETCD_DATA), lib/records.sh (pick), lib/wait.sh (wait_until, waited).
 
-# correct_checkpoint: makes the member save a new checkpoint if its newest one has wrong voters. That helps because a running member knows
-# the right voters, unless it has started from a wrong checkpoint. If it takes too long, this gives up silently, and lost_voters still finds
-# the fault. The caller must have set HEALTHY_MEMBER to the address of a member that answers.
+# correct_checkpoint ASKED: makes the member save a new checkpoint if its newest one has wrong voters. That helps because a running member
+# knows the right voters, unless it has started from a wrong checkpoint. If it takes too long, this gives up silently, and lost_voters still
+# finds the fault.
 correct_checkpoint() {
   local former begin=$SECONDS
   can_lose_voters || return 0
   # A young cluster has no checkpoint yet. This writes empty entries until it has one.
-  reach_first_checkpoint
+  reach_first_checkpoint "$1"
   [[ -n $(lost_voters) ]] || return 0
   note "writing empty entries, because etcd's last checkpoint has wrong voters"
   former=$(newest_checkpoint)
   # etcd saves a checkpoint after a number of entries, so entries are written until there is a new one, for at most ten minutes.
   while [[ $(newest_checkpoint) == "$former" ]] && ((SECONDS - begin < 600)); do
-    wait_until 20 "etcd's HTTP API" write_empty_entries 1000 || break
+    wait_until 20 "etcd's HTTP API" write_empty_entries "$1" 1000 || break
   done
-  # This logs how long the wait has taken.
   waited "$begin" "etcd's checkpoint"
 }
 
-# refuse_lost_voters: ends the step if the member would start with wrong voters.
+# refuse_lost_voters HOSTS: ends the step if the member would start with wrong voters.
 refuse_lost_voters() {
   local lost name
   lost=$(lost_voters) || cannot_check "the voters in etcd's checkpoint $(newest_checkpoint); etcd was not restarted" \
     "if that file is damaged, run \`kubeadm-ha repair $HOST_NAME --put-aside etcd\`"
   [[ -n $lost ]] || return 0
-  # ETCD_HOSTS has a line for each etcd host. This looks up the name of the host with the first address in `lost`.
-  name=$(pick host name address="${lost%%$'\n'*}" <<<"${ETCD_HOSTS:-}")
+  name=$(pick host name address="${lost%%$'\n'*}" <<<"$1")
   die "etcd has lost the voter on ${name:-$lost}, so a restart of the member on $HOST_NAME could cost its quorum; etcd was not restarted" \
     "run \`kubeadm-ha repair ${name:-HOST}\`, then $RUN_AGAIN"
 }
@@ -48,7 +46,7 @@ lost_voters() {
   differences=$(od -An -v -tu1 "$checkpoint" | jq -rs "$JQ_CHECKPOINT differences" 2>>"$LOG") || return 1
   [[ -n $differences ]] || return 0
   # This asks the member itself. `--consistency=s` (serializable) lets it answer without a quorum.
-  members=$(HEALTHY_MEMBER=$ADDRESS etcd_members --consistency=s 2>>"$LOG") || return 1
+  members=$(etcd_members "$ADDRESS" --consistency=s 2>>"$LOG") || return 1
   while read -r kind id; do
     # This looks up the voter's peer URL. If etcd no longer lists the id, the voter has joined again since the checkpoint, and is not lost.
     peer=$(pick etcd peer id="$id" <<<"$members")

@@ -3,7 +3,6 @@
 # Uses lib/proxy.sh (use_proxy), os/debian-repositories.sh (add_repositories).
 # Uses os/debian.sh (differs_from_package, package_of, unpack_installed_version), repair/aside.sh (put_aside).
 # Uses repair/findings.sh (report_cause, service_state).
-# Reads the parameters KUBERNETES_REPOSITORY.
 
 # damaged_binaries: prints a line `NAME FILE` for each binary that fails and differs from its package. A binary that works may differ,
 # because its owner may have patched it.
@@ -32,7 +31,7 @@ binary_works() {
   said=$(timeout 5 "$1" "${question[@]}" 2>&1 </dev/null) && [[ -n $said && $(service_state "$1") != fails ]]
 }
 
-# examine_binaries: reports each damaged binary, and fails if there is one. report_cause prints a finding and always returns 1.
+# examine_binaries: reports each damaged binary, and fails if there is one.
 examine_binaries() {
   local name file status=0
   while read -r name file; do
@@ -41,8 +40,9 @@ examine_binaries() {
   return $status
 }
 
-# repair_binaries: downloads the package of each damaged binary, and copies only that file. Installing the package would restart services,
-# and might bring another version. The function is a subshell, so the proxy variables that use_proxy exports end with it.
+# repair_binaries REPOSITORY: downloads the package of each damaged binary, and copies only that file. Installing the package would restart
+# services, and might bring another version. REPOSITORY is that of Kubernetes' packages, and is empty if they come from a mirror.
+# The function is a subshell, so the proxy variables that use_proxy exports end with it.
 repair_binaries() (
   local file package directory=$STATE/repair-package
   use_proxy
@@ -50,9 +50,8 @@ repair_binaries() (
     package=$(package_of "$file")
     rm -rf "$directory"
     # add_repositories lets apt use the repositories for this package. The subshell forgets them, so the next package starts afresh.
-    # KUBERNETES_REPOSITORY is empty if the packages come from a mirror.
     (
-      if [[ -n $KUBERNETES_REPOSITORY ]]; then add_repositories "$package"; fi
+      if [[ -n $1 ]]; then add_repositories "$package"; fi
       unpack_installed_version "$directory" "$package"
     )
     # The damaged file is not deleted, but moved below /usr/kubeadm-ha-aside.

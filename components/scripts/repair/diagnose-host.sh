@@ -1,12 +1,10 @@
 # The checks of the step `diagnose` that every host gets (the right machine, its disks and its clock), and those of a load balancer.
-# A function examine_* succeeds silently if it finds no fault. Otherwise it calls `report_cause PART CODE TEXT [ERROR]`, which prints the
-# finding and always fails. So `CHECK || report_cause … || return` leaves the function at the first fault.
-# service_finding reports a service that does not work, and fails in the same way.
+# An argument ETCD-HOSTS is empty unless this host has an etcd member.
 # Uses containerd/containerd-service.sh (containerd_root), host/host-readings.sh (keepalived_in_fault), host/maintenance.sh (REBOOTING).
 # Uses host/service-updates.sh (CLUSTER_SERVICES), lib/lib.sh (LIBRARY, LOG, MARKER, STATE, as_number, owner), lib/lock.sh (HOST_LOCK).
 # Uses lib/paths.sh (ETCD_DATA), repair/findings.sh (report_cause, service_finding, service_log, service_state).
 # Uses roster/roster.sh (STOOD_DOWN), roster/standing-down.sh (watched_services).
-# Reads the parameters MEMBERS, NOW.
+# Reads the parameters NOW.
 
 # This file lists the remedies that a repair has begun and not ended, one a line. It exists from the beginning of a repair to its end.
 REPAIR=$STATE/repair
@@ -23,30 +21,29 @@ examine_machine() {
   [[ ! -e $REBOOTING ]] || report_cause host busy "its maintenance is about to reboot it" || return
   # This timer exists while `kubeadm-ha drill` has caused a fault here on purpose.
   if systemctl is-active -q kubeadm-ha-end-drill.timer; then report_cause host busy "a drill is under way" || return; fi
-  # A step holds the file LOCK while it changes the host.
+  # A step holds the file HOST_LOCK while it changes the host.
   [[ ! -e $HOST_LOCK ]] || flock --nonblock --shared "$HOST_LOCK" true || report_cause host busy "a step is changing this host"
 }
 
-# examine_standing: reports a host that has stood down. Its services are stopped, and its etcd member has outdated data.
+# examine_standing ETCD-HOSTS: reports a host that has stood down. Its services are stopped, and its etcd member has outdated data.
 examine_standing() {
   local service
   [[ -e $STOOD_DOWN ]] || return 0
   for service in $(watched_services); do
     [[ $service == etcd ]] || report_cause "$service" stopped "$service is stopped, because this host has stood down" || true
   done
-  [[ -z $MEMBERS ]] || report_cause etcd damaged "its etcd member must join again, because this host has stood down"
+  [[ -z $1 ]] || report_cause etcd damaged "its etcd member must join again, because this host has stood down"
   return 1
 }
 
-# used_directories: prints the directories that the host's services write to, one a line.
+# used_directories ETCD-HOSTS: prints the directories that the host's services write to, one a line.
 used_directories() {
-  # MEMBERS is empty unless this host has an etcd member. STATE is kubeadm-ha's own directory.
-  [[ -z $MEMBERS ]] || echo "$ETCD_DATA"
+  [[ -z $1 ]] || echo "$ETCD_DATA"
   [[ $ROLE != @(control-plane|worker) ]] || { containerd_root 2>>"$LOG" && printf '%s\n' /var/lib/kubelet /var/log/pods; }
   printf '%s\n' "$STATE" /etc /run
 }
 
-# examine_disks: checks for each used directory that the entries of /etc/fstab at or above it are mounted, and then its file system.
+# examine_disks ETCD-HOSTS: checks for each used directory that /etc/fstab's entries at or above it are mounted, and then its file system.
 examine_disks() {
   local directory mount
   while read -r directory; do
@@ -56,7 +53,7 @@ examine_disks() {
       fi
     done < <(findmnt --fstab --noheadings --raw --output TARGET,OPTIONS | awk '$2 !~ /noauto/ { print $1 }')
     [[ ! -d $directory ]] || examine_file_system "$directory" || return
-  done < <(used_directories)
+  done < <(used_directories "$1")
 }
 
 # mount_error MOUNT-POINT: prints the last error with which systemd has failed to mount it.

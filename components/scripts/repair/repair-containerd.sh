@@ -1,28 +1,27 @@
 # The remedy of `kubeadm-ha repair` for damaged data of containerd: it ends all containers, and gives containerd a new, empty store. The
 # pods' volumes stay, because they are in the kubelet's directory and elsewhere. The old store is not deleted, but "put aside": it is moved
-# into a subdirectory, whose name is in ASIDE.
-# ADDRESS is this host's address, and MEMBERS lists the etcd members. The functions for etcd send their requests to HEALTHY_MEMBER.
+# into a subdirectory, whose name is in ASIDE. An argument ETCD-HOSTS is empty unless this host has an etcd member.
 # Uses containerd/containerd-service.sh (containerd_root), containerd/containerd.sh (restart_containerd).
-# Uses etcd/etcdctl.sh (can_restart, member_ids, release_member, serves), host/teardown-folders.sh (unmount_below).
-# Uses lib/commands.sh (RUN_AGAIN, attempt, run_logged), lib/flush.sh (flush_to_disk), lib/lib.sh (LOG, as_number, die, note, warn).
-# Uses lib/wait.sh (wait_until), network/pod-networks.sh (remove_network), repair/aside.sh (ASIDE, put_aside, refuse_mounts).
-# Reads the parameters MEMBERS, ONLY_CHECK.
+# Uses etcd/etcdctl.sh (member_ids, serves), etcd/quorum.sh (can_restart, describe_need, judge_voters).
+# Uses etcd/release-member.sh (release_member), host/teardown-folders.sh (unmount_below), lib/commands.sh (RUN_AGAIN, attempt, run_logged).
+# Uses lib/flush.sh (flush_to_disk), lib/lib.sh (LOG, as_number, die, note, warn), lib/wait.sh (wait_until).
+# Uses network/pod-networks.sh (remove_network), repair/aside.sh (ASIDE, put_aside, refuse_mounts).
+# Reads the parameters ONLY_CHECK.
 
-# guard_containerd: ends the step if the remedy is not safe. The node's etcd member ends with the other containers, so etcd must keep its
-# quorum without it.
+# guard_containerd ETCD-HOSTS: ends the step if the remedy is not safe. The node's etcd member ends with the other containers, so etcd must
+# keep its quorum without it.
 guard_containerd() {
-  local root
+  local root poll
   root=$(containerd_root)
   # A directory with a mount point in it cannot be put aside.
   refuse_mounts "$root"/io.containerd.*
   # The command runs this guard with ONLY_CHECK before it asks the user. Only then can a warning still change the user's mind.
   [[ -z $ONLY_CHECK ]] || warn_of_space "$root"
-  # The quorum is not at risk if the host has no etcd member (MEMBERS is empty), or if its member answers no read anyway.
-  if [[ -z $MEMBERS ]] || ! serves "$ADDRESS"; then return 0; fi
-  HEALTHY_MEMBER=$ADDRESS
-  # can_restart gets the id of this host's member. It also sets NEEDED, VOTERS and LEFT, the counts for the message.
-  can_restart "$(member_ids "$ADDRESS")" ||
-    die "the repair restarts the etcd member of this host, and etcd would lose its quorum: it needs $NEEDED of $VOTERS members, and only $LEFT others work; no container was ended" \
+  # The quorum is not at risk if the host has no etcd member, or if its member answers no read anyway.
+  if [[ -z $1 ]] || ! serves "$ADDRESS"; then return 0; fi
+  poll=$(judge_voters can_restart "$ADDRESS" "$(member_ids "$ADDRESS" "$ADDRESS")") ||
+    die "the repair restarts the etcd member of this host, and etcd would lose its quorum: $(describe_need "$poll");\
+ no container was ended" \
       "first bring the other members back, as \`kubeadm-ha status\` says, then $RUN_AGAIN"
 }
 
@@ -36,15 +35,12 @@ warn_of_space() {
     "delete $1/$ASIDE soon after the repair"
 }
 
-# repair_containerd: carries the remedy out, after guard_containerd has allowed it.
+# repair_containerd ETCD-HOSTS: carries the remedy out, after guard_containerd has allowed it.
 repair_containerd() {
   local root
   root=$(containerd_root)
-  HEALTHY_MEMBER=$ADDRESS
-  # release_member prepares the etcd member for its stop: it waits until can_restart succeeds, and lets another member lead. It normally
-  # refuses if the member would restart with an incomplete list of voters (etcd/voters.sh). `despite-lost-voters` turns that refusal off,
-  # because on this host such a member can only join again once containers start.
-  if [[ -n $MEMBERS ]] && serves "$ADDRESS"; then release_member can_restart despite-lost-voters; fi
+  # A lost voter is no reason to refuse, because on this host the member can only join again once containers start.
+  if [[ -n $1 ]] && serves "$ADDRESS"; then release_member "$ADDRESS" "$1" can_restart despite-lost-voters; fi
   run_logged systemctl stop kubelet containerd
   end_all_containers
   unmount_below /run/containerd/

@@ -1,6 +1,6 @@
 # The remedies of `kubeadm-ha repair` for the kubelet's files, the node's place in the cluster, and a control plane node's certificates.
-# /var/lib/kubelet/pods, with the pods' volumes, is never touched. No damaged file is deleted either: `put_aside DIRECTORY PATH...` moves
-# the paths to DIRECTORY/kubeadm-ha-aside/TIME/.
+# /var/lib/kubelet/pods, with the pods' volumes, is never touched. No damaged file is deleted either, but only put aside.
+# An argument CONFIG is kubeadm's configuration.
 # Uses api/kube.sh (api_answers, embedded, kube), control-plane/certificate-dates.sh (refuse_wrong_clock).
 # Uses control-plane/failover-server.sh (return_to_chosen_server), control-plane/join-control-plane.sh (mark_control_plane).
 # Uses control-plane/kubeadm-certificates.sh (RENEWING_FILE, restart_with_renewed_certificates).
@@ -15,7 +15,7 @@
 # Uses repair/diagnose-control-plane.sh (broken_certificates).
 # Uses repair/diagnose-node.sh (credential_problem, damaged_checkpoints, lacks_kubelet_files, own_node_conditions).
 # Uses repair/findings.sh (best_error_line, service_log).
-# Reads the parameters JOIN_CONFIG, JOIN_KUBECONFIG, KUBEADM_CONFIG, PATCHES.
+# Reads the parameters JOIN_CONFIG, JOIN_KUBECONFIG.
 
 # repair_checkpoints: puts the kubelet's damaged state files aside, so that it starts without them.
 repair_checkpoints() {
@@ -27,10 +27,10 @@ repair_checkpoints() {
   restart_service kubelet
 }
 
-# repair_credential: gives the kubelet a new credential, by letting the node join again in place. The Node stays, unlike after
-# `kubeadm reset`. KUBELET_CONF is the kubelet's kubeconfig, and KUBELET_CONFIG_FILE and KUBEADM_FLAGS_FILE have its settings.
+# repair_credential CONFIG PATCHES: gives the kubelet a new credential, by letting the node join again in place. The Node stays, unlike
+# after `kubeadm reset`.
 repair_credential() {
-  local has_files=yes
+  local config=$1 patches=$2 has_files=yes
   if lacks_kubelet_files; then has_files=no; fi
   # These paths may be put aside below, which does not work for a mount point.
   refuse_mounts /var/lib/kubelet/pki "$KUBELET_CONFIG_FILE" "$KUBEADM_FLAGS_FILE" "$KUBELET_CONF"
@@ -44,8 +44,8 @@ repair_credential() {
   put_aside /var/lib/kubelet /var/lib/kubelet/pki
   put_aside /etc/kubernetes "$KUBELET_CONF"
   [[ $has_files == yes ]] || put_aside /var/lib/kubelet "$KUBELET_CONFIG_FILE" "$KUBEADM_FLAGS_FILE"
-  write_patches "$PATCHES"
-  if [[ $ROLE == worker ]]; then request_credential; else issue_credential "$has_files"; fi
+  write_patches "$patches"
+  if [[ $ROLE == worker ]]; then request_credential; else issue_credential "$config" "$has_files"; fi
   # kubeadm may have written other settings than the node's last update did. So the copy from that update is put back, if there is one.
   [[ ! -f $BASELINE_COPIES$KUBELET_CONFIG_FILE ]] || write_file "$KUBELET_CONFIG_FILE" 0600 <"$BASELINE_COPIES$KUBELET_CONFIG_FILE" || true
   restart_service kubelet
@@ -59,12 +59,12 @@ request_credential() {
     die "the kubelet gets no new certificate: $(service_log kubelet | best_error_line)" "see \`kubectl get csr\`, then $RUN_AGAIN"
 }
 
-# issue_credential HAS-FILES: signs the kubelet's certificate locally, on a control plane node. The node cannot ask the API for it, because
+# issue_credential CONFIG HAS-FILES: signs the kubelet's certificate on a control plane node. The node cannot ask the API for it, because
 # its own API server may be the only one, and needs a kubelet to start. HAS-FILES is `no` if kubeadm must also write the kubelet's settings.
 issue_credential() {
   # ASIDE_TIME is the time of this repair. kubeadm embeds the new certificate and key in the kubeconfig, from where they go into this file.
   local file=${KUBELET_CERTIFICATE%/*}/kubelet-client-$ASIDE_TIME.pem
-  issue_again kubeconfig kubelet
+  issue_again "$1" kubeconfig kubelet
   write_if_changed "$file" 0600 "$(embedded certificate "$KUBELET_CONF" && embedded key "$KUBELET_CONF")"
   # The kubelet only rotates a certificate behind a link.
   run_logged ln -sfn "$file" "$KUBELET_CERTIFICATE"
@@ -76,7 +76,7 @@ issue_credential() {
   trust_in_kubeconfigs
   # The marker KUBELET_RESTART says that the kubelet has yet to read new CAs. It is removed, because the caller restarts the kubelet anyway.
   end_work "$KUBELET_RESTART"
-  [[ $1 == yes ]] || rejoin_control_plane "$KUBEADM_CONFIG"
+  [[ $2 == yes ]] || rejoin_control_plane "$1"
 }
 
 has_credential() {
@@ -109,7 +109,7 @@ repair_pod_network() {
     | select(.metadata.ownerReferences[0].kind == "DaemonSet" and (.spec | installs_cni)) | "\(.metadata.namespace) \(.metadata.name)"')
 }
 
-# repair_certificates: lets kubeadm issue the broken certificates and kubeconfigs of a control plane node again.
+# repair_certificates CONFIG: lets kubeadm issue the broken certificates and kubeconfigs of a control plane node again.
 repair_certificates() {
   local name
   refuse_wrong_clock
@@ -119,12 +119,12 @@ repair_certificates() {
       put_aside /etc/kubernetes "/etc/kubernetes/$name".{crt,key}
       name=${name#pki/}
       # kubeadm calls the phase for etcd/server `etcd-server`.
-      issue_again certs "${name/\//-}"
+      issue_again "$1" certs "${name/\//-}"
     else
       put_aside /etc/kubernetes "/etc/kubernetes/$name.conf"
       # restart_with_renewed_certificates below restarts the components whose files are listed in RENEWING_FILE.
       echo "$name.conf" >>"$RENEWING_FILE"
-      issue_again kubeconfig "$name"
+      issue_again "$1" kubeconfig "$name"
       return_to_chosen_server "$name"
     fi
   done
@@ -133,10 +133,10 @@ repair_certificates() {
   restart_with_renewed_certificates
 }
 
-# issue_again PHASE NAME: runs `kubeadm init phase PHASE NAME`, where PHASE is `certs` or `kubeconfig`.
+# issue_again CONFIG PHASE NAME: runs `kubeadm init phase PHASE NAME`, where PHASE is `certs` or `kubeconfig`.
 issue_again() {
-  note "issuing $2 again"
-  run_logged kubeadm init phase "$1" "$2" --config /dev/stdin <<<"$KUBEADM_CONFIG"
+  note "issuing $3 again"
+  run_logged kubeadm init phase "$2" "$3" --config /dev/stdin <<<"$1"
 }
 
 # restart_service NAME: unmasks and restarts the service. It does not wait for etcd, whose service is only ready once etcd has quorum.

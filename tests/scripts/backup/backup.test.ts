@@ -378,8 +378,8 @@ describe("check-backups", () => {
 
 it("a snapshot is created before a member is removed, once in a step, unless backups are disabled", () => {
   for (const name of ["cp2", "cp3"]) etcd.add(name, `192.168.1.2${name.slice(2)}`);
-  const text = `HOST_NAME=cp1 STEP=test LOG=/tmp/log HEALTHY_MEMBER=${address}; : >$LOG
-    remove_etcd_member id-cp3 cp3; remove_etcd_member id-cp2 cp2`;
+  const text = `HOST_NAME=cp1 STEP=test LOG=/tmp/log; : >$LOG
+    remove_etcd_member ${address} id-cp3 cp3; remove_etcd_member ${address} id-cp2 cp2`;
   expect(machine.bash(text).code).toBe(0);
   expect(snapshots()).toHaveLength(1);
   const saved = machine.calls("etcdctl").findIndex((call) => call.includes("snapshot save"));
@@ -393,8 +393,8 @@ describe("the snapshot from before a minor upgrade", () => {
   /** Begins a change of the version, with data that are newer than all before. */
   function change(from: string, to: string): void {
     machine.write("/etcd/revision", `${++revision}\n`);
-    const call = `STEP=test HOST_NAME=cp1 HEALTHY_MEMBER=${address} KUBERNETES_VERSION=${to}
-      snapshot_before_version ${from}`;
+    const call = `STEP=test HOST_NAME=cp1 KUBERNETES_VERSION=${to}
+      snapshot_before_version ${address} ${from}`;
     expect(machine.bash(call)).toMatchObject({ code: 0, stderr: "" });
   }
   function verified(version: string): void {
@@ -423,8 +423,8 @@ describe("the snapshot from before a minor upgrade", () => {
     expect(snapshots()).not.toContain(name);
     expect(kept()).toEqual(["11 before 1.34"]);
     expect(
-      machine.bash(`STEP=test; get_snapshot ${name} /tmp/fetched; echo $SNAPSHOT_NAME`).stdout,
-    ).toBe(`${name}\n`);
+      machine.bash(`STEP=test; get_snapshot ${name} ${name} /tmp/fetched; intact_revision ${name} /tmp/fetched`).stdout,
+    ).toBe("11\n");
   });
 
   it("goes by the API server's version on a control plane", () => {

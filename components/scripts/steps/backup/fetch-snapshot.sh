@@ -1,4 +1,4 @@
-# shellcheck disable=SC2034,SC2153 # shared scripts use what seems unused here, and set STATE
+# shellcheck disable=SC2153 # lib.sh sets STATE
 # The check before a restore, on the host whose etcd member is restored. It refuses the restore while etcd works, gets the snapshot, and
 # makes sure that the source is intact and that no host has newer data. It does not change etcd.
 # - MEMBERS has a line `NAME ADDRESS` for each host with an etcd member.
@@ -6,13 +6,14 @@
 # - RESTORE is the restore's id, which is derived from restore.reason. Each host takes part in a restore only once.
 # - EVEN_IF_HEALTHY is restore.evenIfHealthy, as `yes` or `no`.
 # - INSPECTED is what the step inspect-etcd-data has printed on the other hosts, in the format of FOUND below.
-# `pick LAYOUT COLUMNS CONDITION...` prints the named columns of the lines that meet the conditions. The column `line` is the whole line.
 # Uses backup/etcd-data.sh (MEMBER_DATABASE, inspect_etcd_data, member_databases, newest_etcd_data).
-# Uses backup/restore.sh (FETCHED_SNAPSHOT, HIGHEST_REVISION, OTHER_SNAPSHOT_ADVICE, RESTORED_DATA, get_snapshot, highest_revision).
-# Uses backup/restore.sh (is_restored, refuse_earlier_restore, require_etcdutl, require_space, require_space_for_old_data, took_part).
-# Uses control-plane/running-pods.sh (refuse_second_manifests), etcd/snapshots.sh (SNAPSHOTS, has_valid_checksum, member_revision).
-# Uses lib/commands.sh (RUN_AGAIN, cannot_check), lib/files.sh (write_if_changed), lib/lib.sh (LOG, STATE, as_number, die, note, owner).
-# Uses lib/paths.sh (ETCD_DATA), lib/ports.sh (tcp_open), lib/records.sh (pick).
+# Uses backup/get-snapshot.sh (chosen_snapshot, get_snapshot, intact_revision, read_copies_for, refuse_unusable_snapshot).
+# Uses backup/restore.sh (FETCHED_SNAPSHOT, HIGHEST_REVISION, OTHER_SNAPSHOT_ADVICE, RESTORED_DATA, die_without_restore_state).
+# Uses backup/restore.sh (highest_revision, old_bytes_to_copy, refuse_earlier_restore, require_etcdutl, require_space).
+# Uses backup/restore.sh (require_space_for_old_data, restore_state, took_part), control-plane/running-pods.sh (refuse_second_manifests).
+# Uses etcd/snapshots.sh (SNAPSHOTS, has_valid_checksum, member_revision), lib/commands.sh (RUN_AGAIN, cannot_check).
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (LOG, STATE, as_number, die, note, owner), lib/paths.sh (ETCD_DATA).
+# Uses lib/ports.sh (tcp_open), lib/records.sh (pick).
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${EVEN_IF_HEALTHY:?}" "${INSPECTED:=}"
 
 # The copies of etcd's data on all hosts, as lines `name from state revision` (the layout `etcd-data`). `name` is the host. `from` is the
@@ -23,24 +24,22 @@ FOUND=''
 NEW_SNAPSHOT=$FETCHED_SNAPSHOT.new
 
 main() {
-  ETCD_HOSTS=$MEMBERS
-  # Nothing is left to do if this host, or etcd as a whole, has been through this restore. is_restored asks the members in ETCD_HOSTS, and
-  # also sets HEALTHY_MEMBER if etcd has quorum.
-  if took_part "$RESTORE" || is_restored "$RESTORE"; then
+  local etcd=restored source
+  # Nothing is left to do if this host, or etcd as a whole, has been through this restore.
+  took_part "$RESTORE" || etcd=$(restore_state "$RESTORE" "$MEMBERS") || die_without_restore_state
+  if [[ $etcd == restored ]]; then
     refuse_another_source
     return
   fi
   refuse_earlier_restore "$RESTORE"
-  [[ $EVEN_IF_HEALTHY == yes || -z ${HEALTHY_MEMBER:-} ]] ||
+  [[ $EVEN_IF_HEALTHY == yes || $etcd == down ]] ||
     die "etcd works: it has quorum; nothing was changed" \
       "remove the section \`restore\` from the stack file; to undo all changes since the snapshot, set restore.evenIfHealthy: true"
   require_etcdutl
-  # `owner` prints this host's cluster id, name and role. On a control plane node, the kubelet would start a stopped member again if
-  # another file among its manifests described the same pod.
+  # The kubelet would start a stopped member again if another file among its manifests described the same pod.
   [[ $(owner) != *" control-plane" ]] || refuse_second_manifests
   trap 'rm -f "$NEW_SNAPSHOT"' EXIT
   find_etcd_data
-  local source
   # The first of member_databases is the member's database, or else the latest one that a restore has put aside.
   source=$(member_databases | sed -n 1p)
   # `source` becomes the file that is restored: that database, or the new snapshot.
@@ -48,12 +47,12 @@ main() {
     check_member "$source"
   else
     source=$NEW_SNAPSHOT
-    check_snapshot
+    check_snapshot "$etcd"
   fi
   require_space_for_old_data
   install -d -m 0700 "$ETCD_DATA"
-  # The restore first moves the old data aside. If they go to another file system, that frees COPIED bytes on etcd's disk.
-  require_space "$ETCD_DATA" $(($(stat -c %s "$source") - $(as_number "${COPIED:-0}")))
+  # The restore first moves the old data aside. If they go to another file system, that frees their space on etcd's disk.
+  require_space "$ETCD_DATA" $(($(stat -c %s "$source") - $(old_bytes_to_copy | as_number)))
   # The restored etcd must begin above every revision that any host has seen, so the highest one is saved in the file HIGHEST_REVISION.
   # shellcheck disable=SC2046 # numbers
   write_if_changed "$HIGHEST_REVISION" 0600 "$(highest_revision $(pick etcd-data revision <<<"$FOUND"))"
@@ -109,17 +108,21 @@ check_member() {
   note "the member's data are $1, with revision $revision"
 }
 
-# check_snapshot: gets the snapshot. With FROM=latest, the default, it ends the step if another host has a newer snapshot. It also does so
-# if a member has newer data, unless the user has set evenIfHealthy, and so wants to undo the writes since the snapshot.
+# check_snapshot RESTORE-STATE: gets the snapshot. With FROM=latest, the default, it ends the step if another host has a newer snapshot. It
+# also does so if a member has newer data, unless the user has set evenIfHealthy, and so wants to undo the writes since the snapshot.
 check_snapshot() {
-  # get_snapshot ends its errors with OTHER_SNAPSHOT_ADVICE. While etcd is down, the advice also proposes the newest data on the hosts.
-  if [[ -z ${HEALTHY_MEMBER:-} && -n $(newest_etcd_data <<<"$FOUND") ]]; then OTHER_SNAPSHOT_ADVICE+="; or $(propose_source)"; fi
+  local name revision advice=$OTHER_SNAPSHOT_ADVICE
+  if [[ $1 == down && -n $(newest_etcd_data <<<"$FOUND") ]]; then advice+="; or $(propose_source)"; fi
   accept_copied_snapshots
-  get_snapshot "$FROM" "$NEW_SNAPSHOT"
+  read_copies_for "$FROM"
+  name=$(chosen_snapshot "$FROM")
+  get_snapshot "$FROM" "$name" "$NEW_SNAPSHOT"
+  revision=$(intact_revision "$FROM" "$NEW_SNAPSHOT")
+  refuse_unusable_snapshot "$name" "$revision" "$advice"
   [[ $FROM == latest ]] || return 0
-  refuse_newer_snapshot "$SNAPSHOT_NAME" "$SNAPSHOT_REVISION" <<<"$INSPECTED"
+  refuse_newer_snapshot "$name" "$revision" <<<"$INSPECTED"
   [[ $EVEN_IF_HEALTHY == no ]] || return 0
-  refuse_older "the snapshot $SNAPSHOT_NAME" "$SNAPSHOT_REVISION" "$SNAPSHOT_NAME" < <(pick etcd-data line from=member <<<"$FOUND")
+  refuse_older "the snapshot $name" "$revision" "$name" < <(pick etcd-data line from=member <<<"$FOUND")
 }
 
 # accept_copied_snapshots: gives the file new.NAME, which the run has copied from another host, its name. A partial copy is deleted.

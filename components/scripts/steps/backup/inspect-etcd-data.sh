@@ -7,11 +7,10 @@
 main() {
   local found fix=$GET_ETCDUTL
   # The restore stops a stacked member by moving its manifest away. If another file defines the same pod, the kubelet would start it
-  # again. `owner` prints the host's marker, which ends with the host's role.
+  # again.
   [[ $(owner) != *" control-plane" ]] || refuse_second_manifests
   found=$(inspect_etcd_data "$ADDRESS" "$WITH_SNAPSHOT")
   echo "$found"
-  # `pick` selects the lines about data that could not be checked.
   [[ -n $(pick etcd-data line state=unchecked <<<"$found") ]] || return 0
   # Data stay unchecked for one of two reasons: the host has no etcdutl, or no room for a copy of the database.
   if can_restore; then fix="make room in $STATE for a copy of etcd's database"; fi

@@ -1,7 +1,7 @@
 # Prints the backups that this host can restore, for `kubeadm-ha backup list`: a line `PLACE NAME BYTES` for each, where PLACE is the host's
 # name or `repository`. For a snapshot that is kept from before an upgrade, the line ends with the minor version of that upgrade.
-# Uses backup/repository.sh (has_repository, open_repository, read_copies), backup/restore.sh (COPIES).
-# Uses etcd/snapshots.sh (SNAPSHOTS, load_backup_settings), lib/lib.sh (WITHOUT_LOCK), lib/records.sh (pick).
+# Uses backup/repository.sh (has_repository, open_repository, pick_copies, read_copies).
+# Uses etcd/snapshots.sh (SNAPSHOTS, load_backup_settings), lib/lib.sh (WITHOUT_LOCK).
 : "${HOST_NAME:?}"
 
 # The step only reads, so it does not take the host's lock.
@@ -15,8 +15,6 @@ main() {
   done
   load_backup_settings && has_repository || return 0
   open_repository
-  # This sets COPIES to the repository's snapshots of etcd, and its copies of the stack's state and stack file.
   read_copies etcd stack
-  # This selects the name and size of each copy.
-  pick copy 'name bytes' <<<"$COPIES" | sed 's/^/repository /'
+  pick_copies 'name bytes' | sed 's/^/repository /'
 }

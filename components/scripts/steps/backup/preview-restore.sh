@@ -1,9 +1,8 @@
-# shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
 # Lists the objects that a restore of the snapshot FROM would lose or revert, and changes nothing. It reads only the keys in etcd, so it
 # needs no API server. It prints `snapshot NAME`, and then `created KEY` or `changed KEY` for each object that is newer than the snapshot.
 # For `latest`, a host without a snapshot prints nothing. MEMBERS has a line `NAME ADDRESS` for each host with an etcd member.
-# Uses backup/etcd-data.sh (MEMBER_DATABASE), backup/repository.sh (has_repository, open_repository, read_copies).
-# Uses backup/restore.sh (newest_snapshot), etcd/etcdctl.sh (etcdctl_at, find_healthy_member).
+# Uses backup/etcd-data.sh (MEMBER_DATABASE), backup/get-snapshot.sh (newest_snapshot).
+# Uses backup/repository.sh (has_repository, open_repository, read_copies), etcd/etcdctl.sh (etcdctl_within, healthy_member).
 # Uses etcd/snapshots.sh (load_backup_settings, snapshot_revision), lib/lib.sh (WITHOUT_LOCK, die).
 : "${HOST_NAME:?}" "${ROLE:?}" "${MEMBERS:?}" "${FROM:?}"
 
@@ -11,7 +10,7 @@
 export WITHOUT_LOCK=yes
 
 main() {
-  local name=$FROM revision
+  local name=$FROM revision asked
   if [[ $name == latest ]]; then
     if load_backup_settings && has_repository; then
       open_repository
@@ -29,14 +28,13 @@ main() {
     { [[ -f $name && ! $name -ef $MEMBER_DATABASE ]] && revision=$(snapshot_revision "$name"); } || die "the snapshot $FROM cannot be read"
   fi
   echo "snapshot $name"
-  ETCD_HOSTS=$MEMBERS
-  find_healthy_member || die "etcd has no quorum, or this host cannot ask it"
+  asked=$(healthy_member "$MEMBERS") || die "etcd has no quorum, or this host cannot ask it"
   # etcdctl prints lines `"FIELD" : VALUE` for each key, and awk compares the revisions of its creation and its last change with the
   # snapshot's. Events and leases are left out, because they change all the time, and no user misses them.
-  ETCDCTL_SECONDS=120 etcdctl_at "$HEALTHY_MEMBER" --command-timeout=2m get / --prefix --keys-only -w fields | awk -F ' : ' -v revision="$revision" '
+  etcdctl_within 120 "$asked" --command-timeout=2m get / --prefix --keys-only -w fields | awk -F ' : ' -v revision="$revision" '
     $1 == "\"Key\"" { key = substr($2, 2, length($2) - 2) }
     $1 == "\"CreateRevision\"" { created = $2 }
     $1 == "\"ModRevision\"" && $2 + 0 > revision + 0 && key !~ "^/[^/]*/(events|leases|masterleases|peerserverleases|ranges)/" {
-      print (created + 0 > revision + 0 ? "created" : "changed"), key
+      if (created + 0 > revision + 0) print "created", key; else print "changed", key
     }'
 }

@@ -2,8 +2,10 @@
 # Prints the snapshot's revision, and a line for each kind of object: count name. With ONLY_VOLUMES, it prints etcd's PersistentVolumes
 # as JSON instead, for `kubeadm-ha plan --live`. FROM is as restore.from.
 # Uses backup/etcd-data.sh (DATABASE_COPY, MEMBER_DATABASE, copy_open_database).
-# Uses backup/restore.sh (get_snapshot, require_etcdutl, require_space, unpack_snapshot), etcd/etcdctl.sh (etcdctl_at).
-# Uses lib/lib.sh (LIBRARY, LOG, PKI, STATE, die), lib/lock.sh (use_lock), lib/wait.sh (wait_until).
+# Uses backup/get-snapshot.sh (chosen_snapshot, get_snapshot, intact_revision, read_copies_for, refuse_unusable_snapshot).
+# Uses backup/restore.sh (OTHER_SNAPSHOT_ADVICE, require_etcdutl, require_space, unpack_snapshot).
+# Uses etcd/etcdctl.sh (etcdctl_at, etcdctl_within), lib/lib.sh (LIBRARY, LOG, PKI, STATE, die), lib/lock.sh (use_lock).
+# Uses lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${FROM:?}" "${ONLY_VOLUMES:=}"
 
 # The step leaves the host's configuration alone, so it takes a lock of its own instead of the host's.
@@ -13,6 +15,7 @@ FOLDER=$STATE/rehearsal
 CLIENT=127.0.0.1:12379 PEER=127.0.0.1:12380
 
 main() {
+  local name revision=''
   # The second etcd uses the certificate of this host's member, which is stacked or external.
   local certificate=/etc/kubernetes/pki/etcd/server
   [[ -f $certificate.crt ]] || certificate=/etc/etcd/pki/server
@@ -24,10 +27,14 @@ main() {
     copy_open_database "$MEMBER_DATABASE" 127.0.0.1 || die "the member's database cannot be copied" "make room in $STATE"
     mv "$DATABASE_COPY" "$FOLDER/snapshot.db"
   else
-    get_snapshot "$FROM" "$FOLDER/snapshot.db"
+    read_copies_for "$FROM"
+    name=$(chosen_snapshot "$FROM")
+    get_snapshot "$FROM" "$name" "$FOLDER/snapshot.db"
+    revision=$(intact_revision "$FROM" "$FOLDER/snapshot.db")
+    refuse_unusable_snapshot "$name" "$revision" "$OTHER_SNAPSHOT_ADVICE"
   fi
   require_space "$FOLDER" "$(stat -c %s "$FOLDER/snapshot.db")"
-  unpack_snapshot "$FOLDER/snapshot.db" "$FOLDER/data" rehearsal "$PEER"
+  unpack_snapshot "$FOLDER/snapshot.db" "$FOLDER/data" rehearsal "$PEER" "$revision"
   "$LIBRARY/etcd" --name rehearsal --data-dir "$FOLDER/data" \
     --listen-client-urls "https://$CLIENT" --advertise-client-urls "https://$CLIENT" --listen-peer-urls "https://$PEER" \
     --client-cert-auth --trusted-ca-file "$PKI/etcd/ca.crt" --cert-file "$certificate.crt" --key-file "$certificate.key" \
@@ -39,9 +46,9 @@ main() {
     etcdctl_at "$CLIENT" get /registry/persistentvolumes/ --prefix -w json
     return
   fi
-  printf 'revision %s\n' "$SNAPSHOT_REVISION"
+  printf 'revision %s\n' "$revision"
   # The keys have the form /registry/KIND/….
-  ETCDCTL_SECONDS=120 etcdctl_at "$CLIENT" --command-timeout=2m get /registry --prefix --keys-only | cut -s -d / -f 3 | sort | uniq -c | sort -rn
+  etcdctl_within 120 "$CLIENT" --command-timeout=2m get /registry --prefix --keys-only | cut -s -d / -f 3 | sort | uniq -c | sort -rn
 }
 
 clean_up() {

@@ -9,11 +9,12 @@
 # Uses backup/restore.sh (FETCHED_SNAPSHOT, disarm_former_alarm, put_data_aside, record_restore, replace_data, took_part).
 # Uses control-plane/control-plane-keys.sh (install_pki), control-plane/kubeadm-upgrade.sh (update_kubeadm_rbac, write_kubeadm_configmap).
 # Uses control-plane/static-pods.sh (start_static_pods, stop_stacked_etcd).
-# Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), etcd/etcd-programs.sh (ETCD_IMAGE, find_own_etcd).
+# Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), etcd/etcd-programs.sh (run_with_own_etcd).
 # Uses etcd/etcdctl.sh (etcdctl_at, serves), keys/cluster-keys.sh (grant_access), keys/restored-objects.sh (delete_outdated_objects).
 # Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work).
 # Uses lib/lib.sh (LOG, STATE, die, note), lib/members.sh (new_record, replaced_members, wanted_members), lib/paths.sh (JOINED_FILE).
-# Uses lib/records.sh (except, pick), lib/wait.sh (wait_until), node/patches.sh (write_patches), node/reset.sh (reset_kubeadm).
+# Uses lib/records.sh (except, pick), lib/wait-and-print.sh (wait_and_print), lib/wait.sh (wait_until), node/patches.sh (write_patches).
+# Uses node/reset.sh (reset_kubeadm).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${ETCD_TOPOLOGY:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${PATCHES:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
 : "${CURRENT_PROXY_CAS:=}"
@@ -33,21 +34,20 @@ main() {
 # cluster_is_restored: succeeds if the cluster's record has this restore's id. The step fails if the API runs but cannot be asked.
 cluster_is_restored() {
   local restored
-  wait_until 60 "the cluster's record of restores" read_restored_cluster ||
+  restored=$(wait_and_print 60 "the cluster's record of restores" read_restored_cluster) ||
     cannot_check "whether the cluster has been restored already: $(tail -n 1 "$LOG" | cut -c 1-300)" "let the API answer, or stop all API servers"
   [[ $restored == "$RESTORE" ]]
 }
 
-# read_restored_cluster: sets the caller's `restored` to the id of the last restore. It stays empty if the API is down, lacks the cluster's
+# read_restored_cluster: prints the id of the last restore. It prints nothing if the API is down, lacks the cluster's
 # record, or refuses our administrator, because such a cluster has not been restored. Any other error fails, so that the caller tries again.
 read_restored_cluster() {
   local error=/run/kubeadm-ha/record-error
-  restored=''
   api_answers "$ENDPOINT" /readyz || return 0
   # The restore has just stopped the other members. /readyz caches etcd's state for a second, so it may still succeed although etcd has lost
   # its quorum. The read then hangs, and kubectl tries twice. The API is down meanwhile, so the read gets a short time limit.
-  restored=$(cluster_record restored --request-timeout=3s 2>"$error") && return
-  cat "$error"
+  cluster_record restored --request-timeout=3s 2>"$error" && return
+  cat "$error" >&2
   grep -qE '\((NotFound|Forbidden|Unauthorized)\)' "$error"
 }
 
@@ -57,10 +57,8 @@ restore_control_plane() {
     note "kubeadm was interrupted here: starting again"
     end_all_user_pods
     reset_kubeadm
-    # end_work flushes the disk, and removes the marker.
     end_work "$INIT_UNFINISHED"
   elif [[ -f $JOINED_FILE && ! -e /etc/kubernetes/kubelet.conf ]]; then
-    # JOINED_FILE says that this host has been a member.
     reset_former_member
   fi
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
@@ -77,7 +75,7 @@ restore_control_plane() {
   [[ -z $SETTINGS ]] || record_adopted_cluster
   record_running_settings
   # The snapshot may also lack the roles that the installed kubeadm expects.
-  update_kubeadm_rbac
+  update_kubeadm_rbac "$KUBEADM_CONFIG"
   accept_replaced_machines
 }
 
@@ -87,15 +85,12 @@ restore_stacked_etcd() {
   stop_stacked_etcd
   replace_data
   if [[ -n $CURRENT_CAS || -n $HAS_REVOKED ]]; then
-    # The snapshot may have objects with the old keys or credentials. They must be deleted before an API server reads them, which needs an
-    # etcd binary of the member's version. find_own_etcd sets OWN_ETCD to that binary, and may unpack it into the directory ETCD_IMAGE.
-    find_own_etcd
-    delete_outdated_objects "$OWN_ETCD" "$CURRENT_CAS" "$HAS_REVOKED" "$CURRENT_PROXY_CAS"
-    rm -rf "$ETCD_IMAGE"
+    # The snapshot may have objects with the old keys or credentials. They must be deleted before an API server reads them.
+    run_with_own_etcd delete_outdated_objects "$CURRENT_CAS" "$HAS_REVOKED" "$CURRENT_PROXY_CAS"
   fi
   start_control_plane
   wait_until 180 "etcd" serves "$ADDRESS" || die "etcd does not start with the restored data" "see /var/log/pods/kube-system_etcd-*"
-  # The snapshot may carry an alarm CORRUPT, with which etcd refuses all writes. The arguments are the command that runs etcdctl.
+  # The snapshot may carry an alarm CORRUPT, with which etcd refuses all writes.
   disarm_former_alarm etcdctl_at "$ADDRESS"
   run_logged etcdctl_at "$ADDRESS" put kubeadm-ha/restored "$RESTORE"
 }
@@ -139,24 +134,22 @@ record_running_settings() {
   local version
   # The version is that of the running API server, because the stack file may already have the version of the next upgrade.
   version=$(kube get --raw /version | jq -r .gitVersion)
-  write_kubeadm_configmap "${version#v}"
+  write_kubeadm_configmap "$KUBEADM_CONFIG" "${version#v}"
 }
 
 # accept_replaced_machines: deletes the Nodes of machines that were replaced since the snapshot, so that they join again. It then updates
 # the cluster's record of members, and records the restore.
 accept_replaced_machines() {
-  local recorded name identified
+  local recorded name identified wanted
   recorded=$(cluster_record members)
   # Any machine may have been replaced since the snapshot, but this step can only tell if MEMBERS has the machine's identity, and not `-`.
   # All other recorded members are listed as `unconfirmed`, and the step check-members compares them later.
-  # `pick` selects lines and columns of a list of members, and `except` drops the lines with the given names (lib/records.sh).
   identified=$(pick member name identity!=- <<<"$MEMBERS")
   write_cluster_record unconfirmed "$(except member name "$identified" <<<"$recorded" | pick member name)"
-  # wanted_members gives each host in maintenance its recorded line. replaced_members and new_record then compare MEMBERS with the record.
-  MEMBERS=$(wanted_members "$recorded")
-  for name in $(replaced_members "$recorded"); do
+  wanted=$(wanted_members "$recorded" "$MEMBERS")
+  for name in $(replaced_members "$recorded" "$wanted"); do
     [[ $name == "$HOST_NAME" ]] || delete_node "$name"
   done
-  write_cluster_record members "$(new_record "$recorded")"
+  write_cluster_record members "$(new_record "$recorded" "$wanted")"
   write_cluster_record restored "$RESTORE"
 }

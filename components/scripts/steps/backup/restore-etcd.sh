@@ -1,4 +1,3 @@
-# shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
 # Restores one member of an external etcd from a snapshot. The member becomes a cluster of one, which the other members then join.
 # MEMBERS has a line `NAME ADDRESS IDENTITY` for each wanted member. FROM is the setting restore.from, which names the snapshot. RESTORE is
 # the restore's id. ADOPTED is only set for a cluster that was taken over.
@@ -14,16 +13,13 @@
 : "${CURRENT_PROXY_CAS:=}"
 
 main() {
-  # ETCD_HOSTS tells the functions of etcdctl.sh where to look for members.
-  ETCD_HOSTS=$MEMBERS
-  # The restore is skipped if its id is already in this host's file LAST_RESTORE (took_part), or in etcd's record (is_restored).
-  took_part "$RESTORE" || is_restored "$RESTORE" || restore_member
+  took_part "$RESTORE" || is_restored "$RESTORE" "$MEMBERS" || restore_member
   record_restore "$RESTORE"
   rm -f "$FETCHED_SNAPSHOT"
 }
 
 restore_member() {
-  local recorded
+  local recorded wanted
   note "restoring etcd"
   stop_external_etcd
   replace_data
@@ -32,36 +28,32 @@ restore_member() {
   delete_outdated_objects "/opt/etcd/v$ETCD_VERSION/etcd" "$CURRENT_CAS" "$HAS_REVOKED" "$CURRENT_PROXY_CAS"
   chown -R etcd:etcd "$ETCD_DATA"
   install_certificates
-  configure_member
+  configure_member "$ETCD_VERSION" "$ETCD_ENVIRONMENT" "$ETCD_UNIT"
   start_etcd
   wait_until 300 "etcd" serves "$ADDRESS" || die "etcd does not start with the restored data:
 $(last_errors)" "journalctl -u etcd"
-  # From here on, etcd_record and write_etcd_record talk to this member.
-  HEALTHY_MEMBER=$ADDRESS
   # The snapshot may bring an alarm CORRUPT with it, with which etcd would refuse all writes.
   disarm_former_alarm etcdctl_at "$ADDRESS"
   [[ -z $ADOPTED ]] || write_record_after_adoption
-  # This ends the step if the snapshot's record names another cluster.
-  refuse_another_etcd
-  # This file says whose data the host holds: the cluster's id and the member's id.
-  write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $(member_ids "$ADDRESS")"
+  refuse_another_etcd "$ADDRESS"
+  write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $(member_ids "$ADDRESS" "$ADDRESS")"
   run_logged systemctl enable etcd
   # The snapshot's record lists the machines of that time, and now gets today's. Otherwise the next run would take a machine that was
   # replaced since the snapshot for one that it still has to replace.
-  recorded=$(etcd_record members)
-  MEMBERS=$(wanted_members "$recorded")
-  write_etcd_record members "$(new_record "$recorded")"
+  recorded=$(etcd_record "$ADDRESS" members)
+  wanted=$(wanted_members "$recorded" "$MEMBERS")
+  write_etcd_record "$ADDRESS" members "$(new_record "$recorded" "$wanted")"
   # The key `restored` says that all is done, so everything else reaches the disk first.
   flush_to_disk
-  write_etcd_record restored "$RESTORE"
+  write_etcd_record "$ADDRESS" restored "$RESTORE"
 }
 
 # write_record_after_adoption: writes the record into a restored etcd if its snapshot is older than the cluster's adoption. Such a snapshot
 # has no cluster id, or the id that the cluster had under kubeadm-ha 0.1.0 (is_former_id). Any other snapshot is left as it is.
 write_record_after_adoption() {
   local id
-  id=$(etcd_record cluster)
+  id=$(etcd_record "$ADDRESS" cluster)
   if [[ -n $id ]] && ! is_former_id "$id"; then return 0; fi
-  write_etcd_record members ""
-  write_etcd_record cluster "$CLUSTER_ID"
+  write_etcd_record "$ADDRESS" members ""
+  write_etcd_record "$ADDRESS" cluster "$CLUSTER_ID"
 }

@@ -1,4 +1,3 @@
-# shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
 # Runs during a restore on every etcd member except the member that is restored. It stops etcd, with stacked etcd also the API server, and
 # puts the data aside. The member's join starts them again. RESTORE is the restore's id. MEMBERS has a line `NAME ADDRESS` for each host
 # with an etcd member.
@@ -8,14 +7,13 @@
 : "${HOST_NAME:?}" "${RESTORE:?}" "${MEMBERS:?}"
 
 main() {
-  ETCD_HOSTS=$MEMBERS
-  # Nothing is left to do if this host has done its part, or if the etcd at ETCD_HOSTS already has the restored data. The second test is
+  # Nothing is left to do if this host has done its part, or if etcd already has the restored data. The second test is
   # for a machine that was replaced after the restore.
-  if took_part "$RESTORE" || is_restored "$RESTORE"; then return; fi
+  if took_part "$RESTORE" || is_restored "$RESTORE" "$MEMBERS"; then return; fi
   [[ ! -e $ETCD_DATA/member ]] || note "stopping etcd: its data are restored on another host"
   require_space_for_old_data
-  # `owner` prints the host's marker, which ends with the role. The role is no parameter of this step, because a new parameter would make
-  # Pulumi run the step again in every stack that still has the section `restore`.
+  # The role is no parameter of this step, because a new parameter would make Pulumi run the step again in every stack that still has
+  # the section `restore`.
   if [[ $(owner) == *" control-plane" ]]; then
     # The endpoint must lead to the restored control plane.
     give_up_virtual_ips

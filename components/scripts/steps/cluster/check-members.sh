@@ -1,19 +1,17 @@
 # Compares the stack file with the running cluster before any node joins or is updated. The step refuses what would break the cluster, and
 # removes what replaced machines have left in it. It runs on one control plane node, which need not have joined yet, and prints the time.
-# The parameter MEMBERS lists the nodes of the stack file. The functions' argument RECORD lists the nodes in the cluster's record. Both have
-# a line `name address identity role ipv6` for each node. The identity changes when the machine is replaced.
-# `pick member name role=worker` prints the column `name` of the workers' lines. `among member name WORDS` keeps the lines with these names,
-# and `except` drops them. The first argument, such as `member`, only says which columns the list has (lib/records.sh).
+# The parameter MEMBERS lists the nodes of the stack file. lib/members.sh explains the arguments RECORD and WANTED.
 # Uses api/cluster-record.sh (cluster_record, unconfirmed_members, write_cluster_record), api/kube.sh (kube).
 # Uses api/leases.sh (has_running_kubelet), api/nodes.sh (delete_node), cluster/check-network.sh (check_network).
 # Uses cluster/check-pod-security.sh (check_pod_security, warn_of_pods_after_restore), cluster/check-upgrade.sh (check_upgrade).
-# Uses control-plane/existing-members.sh (require_existing_majority).
-# Uses etcd/etcdctl.sh (etcd_members, leaving_ids, refuse_majority_loss, remove_members_at, serves).
-# Uses etcd/snapshots.sh (BACKUP_SETTINGS_FILE, snapshot_before), etcd/stacked-etcd.sh (find_stacked_etcd).
-# Uses keys/cluster-keys.sh (grant_access), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die, note).
+# Uses control-plane/existing-members.sh (require_existing_majority), etcd/etcdctl.sh (etcd_members, healthy_member, leaving_ids, serves).
+# Uses etcd/remove-members.sh (refuse_majority_loss, remove_members_at), etcd/snapshots.sh (BACKUP_SETTINGS_FILE, snapshot_before).
+# Uses etcd/stacked-etcd.sh (die_without_stacked_member, stacked_hosts), keys/cluster-keys.sh (grant_access), lib/commands.sh (RUN_AGAIN).
+# Uses lib/lib.sh (die, note).
 # Uses lib/members.sh (IF_SAME_MACHINE, new_record, recorded_address, refuse_unknown_members, removed_members, replaced_members).
 # Uses lib/members.sh (staying_members, superseded_members, wanted_members), lib/records.sh (among, except, index_by_name, pick).
-# Uses lib/wait.sh (wait_until), smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests), turns/leaving-volumes.sh (check_volumes).
+# Uses lib/wait-and-print.sh (wait_and_print), smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests).
+# Uses turns/leaving-volumes.sh (check_volumes).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${SETTINGS:?}" "${MEMBERS:?}" "${ETCD_TOPOLOGY:?}"
 : "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${IGNORED_CHECKS?}" "${NETWORK_PLUGIN:?}" "${OTHER_NETWORKS?}" "${CILIUM_SETTINGS?}"
 : "${EXEMPT_NAMESPACES:=}" "${ONLY_POD_SECURITY:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${INTERMEDIATE_ETCD:=}"
@@ -25,8 +23,8 @@ main() {
     warn_of_pods_after_restore
     return
   fi
-  local recorded id
-  wait_until 60 "the API" read_cluster_id || die "the Kubernetes API does not answer through the load balancer" \
+  local id recorded wanted
+  id=$(wait_and_print 60 "the API" cluster_record clusterId) || die "the Kubernetes API does not answer through the load balancer" \
     "bring back the load balancer and enough control plane nodes for etcd's quorum, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/repair/disaster-recovery.md"
   [[ $id == "$CLUSTER_ID" ]] || die "another cluster answers at the endpoint (id $id)" \
     "see that the endpoint leads to this stack's load balancer; no node was changed"
@@ -37,52 +35,44 @@ main() {
   check_network
   check_pod_security
   recorded=$(cluster_record members)
-  # From here on, MEMBERS has the recorded line for each host in maintenance, and `in_stack_file` keeps the list as it was given.
-  # - `replaced` names the members whose machine is not the recorded one, and STAYING names the other wanted members.
-  # - `removed` has the recorded lines of the members that have left the stack file.
-  # - `superseded` names those removed members whose address a wanted member has now.
-  local in_stack_file=$MEMBERS replaced removed superseded unconfirmed leaving name
-  MEMBERS=$(wanted_members "$recorded")
-  replaced=$(replaced_members "$recorded")
-  removed=$(removed_members "$recorded")
-  superseded=$(superseded_members "$recorded")
-  STAYING=$(staying_members "$recorded")
+  wanted=$(wanted_members "$recorded" "$MEMBERS")
+  check_and_remove_leaving "$recorded" "$wanted"
+  # The upgrade is checked only now, so that machines that this run replaces or removes are no obstacles.
+  check_upgrade
+  snapshot_before_second_member "$recorded" "$wanted"
+  record_members "$recorded" "$wanted"
+  # A rollback may restore a snapshot that lacks a worker. That worker needs the rights for its smoke test before `verify` grants them.
+  [[ -z $ROLLBACK_FROM ]] || allow_node_smoke_tests
+  confirm_members "$recorded"
+  # Later steps depend on this output, so a new time makes them run again after each check. They must, because a run that failed may have
+  # removed members that are wanted again.
+  printf '%(%s)T' -1
+}
+
+# check_and_remove_leaving RECORD WANTED: ends the step unless the cluster can do without the machines that leave it. It then removes those
+# that would be in the way of a join.
+check_and_remove_leaving() {
+  local recorded=$1 wanted=$2 replaced removed superseded unconfirmed leaving name
+  # `removed` has recorded lines. `replaced`, `superseded` and `leaving` have names.
+  replaced=$(replaced_members "$recorded" "$wanted")
+  removed=$(removed_members "$recorded" "$wanted")
+  superseded=$(superseded_members "$recorded" "$wanted")
+  leaving=$replaced$'\n'$(pick member name <<<"$removed")
   # A restored snapshot brings back members that have left long ago. The step reconcile-members tells those from unknown members.
   if [[ -n $removed ]]; then
     unconfirmed=$(unconfirmed_members)
     refuse_unknown_members "$removed" "$REMOVED $unconfirmed"
   fi
-  refuse_changed_ipv6 "$recorded"
-  # `leaving` names the members whose recorded machines leave the cluster: the replaced and the removed members.
-  leaving=$replaced$'\n'$(pick member name <<<"$removed")
+  refuse_changed_ipv6 "$recorded" "$wanted"
   # An external etcd's members are checked on its own hosts (check-etcd-members).
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
-    # If no machine is replaced, etcd's members can leave one after the other, which needs fewer healthy members than all at once.
-    # ONE_AT_A_TIME tells that to refuse_majority_loss.
-    # shellcheck disable=SC2034 # refuse_majority_loss reads it
-    [[ -n $replaced ]] || local ONE_AT_A_TIME=yes
-    # shellcheck disable=SC2046 # a list of addresses
-    check_stacked_etcd $(addresses_of_leaving "$recorded" "$leaving")
+    check_stacked_etcd "$recorded" "$wanted" "$leaving"
   elif [[ -n $ETCD_ENDPOINTS ]]; then
     check_existing_etcd "$recorded" "$leaving"
   fi
   warn_of_lost_volumes "$recorded" "$replaced" "$superseded"
-  for name in $replaced $superseded; do remove_old_machine "$name" "$recorded"; done
-  if [[ $ETCD_TOPOLOGY == stacked ]]; then remove_dead_members "$(except member name "$superseded" <<<"$removed")"; fi
-  # The upgrade is checked only now, so that machines that this run replaces or removes are no obstacles. check_upgrade needs MEMBERS as the
-  # stack file has it. `MEMBERS=… check_upgrade` would export the list, which in a large cluster is too long for the environment.
-  local wanted=$MEMBERS
-  MEMBERS=$in_stack_file
-  check_upgrade
-  MEMBERS=$wanted
-  snapshot_before_second_member "$recorded"
-  record_members "$recorded"
-  # A rollback may restore a snapshot that lacks a worker. That worker needs the rights for its smoke test before `verify` grants them.
-  [[ -z $ROLLBACK_FROM ]] || allow_node_smoke_tests
-  confirm_members "$recorded" "$in_stack_file"
-  # Later steps depend on this output, so a new time makes them run again after each check. They must, because a run that failed may have
-  # removed members that are wanted again.
-  printf '%(%s)T' -1
+  for name in $replaced $superseded; do remove_old_machine "$name" "$recorded" "$wanted"; done
+  if [[ $ETCD_TOPOLOGY == stacked ]]; then remove_dead_members "$(except member name "$superseded" <<<"$removed")" "$wanted"; fi
 }
 
 # warn_of_lost_volumes RECORD REPLACED SUPERSEDED: warns of the local volumes that are gone with these members' machines.
@@ -90,13 +80,8 @@ warn_of_lost_volumes() {
   local name lost=$3
   # A machine that only has another address keeps its disks.
   for name in $2; do is_same_machine "$name" "$1" || lost+=$'\n'$name; done
-  # check_volumes takes the nodes that leave, and those of them that are lost already, which here are all.
+  # All nodes that leave here are lost already.
   [[ -z $lost ]] || check_volumes "$lost" "$lost"
-}
-
-# read_cluster_id: sets the caller's `id` to the id in the cluster's record.
-read_cluster_id() {
-  id=$(cluster_record clusterId)
 }
 
 # check_existing_etcd RECORD NAMES: ends the step if the user's etcd would lose its quorum without these leaving nodes. Members of that etcd
@@ -105,7 +90,6 @@ check_existing_etcd() {
   local leaving
   leaving=$(among member name "$2" <<<"$1")
   [[ -n $leaving ]] || return 0
-  # The last argument says that these nodes leave for good, and do not just pause.
   require_existing_majority "$(pick member name <<<"$leaving" | paste -sd ' ')" "$(pick member address <<<"$leaving" | paste -sd ' ')" no
 }
 
@@ -128,57 +112,53 @@ refuse_changed_settings() {
     "revert them, or create a new cluster$moving"
 }
 
-# refuse_changed_ipv6 RECORD: ends the step if a machine that has a Node would get another IPv6 address. A kubelet gets its addresses when
-# it joins.
+# refuse_changed_ipv6 RECORD WANTED: ends the step if a machine that has a Node would get another IPv6 address. A kubelet gets its
+# addresses when it joins.
 refuse_changed_ipv6() {
   local name address node
   local -A recorded_ipv6=()
-  index_by_name recorded_ipv6 member ipv6 "$(among member name "$STAYING" <<<"$1")"
+  index_by_name recorded_ipv6 member ipv6 "$(among member name "$(staying_members "$1" "$2")" <<<"$1")"
   # The loop reads the wanted members that have an IPv6 address (`ipv6!=` means that this column is not empty).
   while read -r name address; do
     [[ ${recorded_ipv6[$name]:-$address} != "$address" ]] || continue
     node=$(kube get node "$name" --ignore-not-found -o name)
     [[ -z $node ]] || die "$name is a member with the IPv6 address ${recorded_ipv6[$name]}, and the stack file has $address" \
       "revert its \`ipv6Address\`, or let it leave the cluster and join again (kubeadm-ha/docs/configure/pod-networks.md#dual-stack)"
-  done < <(pick member 'name ipv6' ipv6!= <<<"$MEMBERS")
+  done < <(pick member 'name ipv6' ipv6!= <<<"$2")
 }
 
-# addresses_of_leaving RECORD NAMES: prints the recorded addresses of the control plane nodes among these names.
-addresses_of_leaving() {
-  among member name "$2" <<<"$1" | pick member address role=control-plane
-}
-
-# check_stacked_etcd ADDRESS...: ends the step if etcd would lose its quorum without the members at these addresses.
+# check_stacked_etcd RECORD WANTED NAMES: ends the step if etcd would lose its quorum without these leaving nodes.
 check_stacked_etcd() {
-  local leaving voters
-  (($# > 0)) || return 0
-  # find_stacked_etcd chooses a healthy member for the requests that follow. leaving_ids prints the ids of the members at these addresses,
-  # except members with a name in STAYING.
-  find_stacked_etcd
-  leaving=$(leaving_ids "$STAYING" "$@")
-  voters=$(etcd_members | among etcd id "$leaving" | pick etcd id learner=false)
+  local recorded=$1 wanted=$2 addresses asked leaving voters
+  mapfile -t addresses < <(among member name "$3" <<<"$recorded" | pick member address role=control-plane)
+  ((${#addresses[@]} > 0)) || return 0
+  asked=$(healthy_member "$(stacked_hosts "$wanted")") || die_without_stacked_member
+  leaving=$(leaving_ids "$asked" "$(staying_members "$recorded" "$wanted")" "${addresses[@]}")
+  voters=$(etcd_members "$asked" | among etcd id "$leaving" | pick etcd id learner=false)
   # shellcheck disable=SC2086 # a list of ids
-  refuse_majority_loss $voters
+  refuse_majority_loss "$asked" "$(replaced_members "$recorded" "$wanted")" $voters
 }
 
-# remove_old_machine NAME RECORD: removes the Node and the etcd member of a machine whose name or address now belongs to another machine.
+# remove_old_machine NAME RECORD WANTED: removes the Node and the etcd member of a machine whose name or address now belongs to another.
 # Otherwise kubeadm would take that etcd member for the new machine's, which has no data.
 remove_old_machine() {
-  local name=$1 address role unconfirmed
-  address=$(recorded_address "$name" "$2")
-  role=$(pick member role name="$name" <<<"$2")
+  local name=$1 recorded=$2 wanted=$3 address role unconfirmed staying hosts asked
+  address=$(recorded_address "$name" "$recorded")
+  role=$(pick member role name="$name" <<<"$recorded")
   # An unconfirmed member is only known from a restored snapshot. Its machine may have been replaced after the snapshot was taken. It is
   # then the new machine that renews the Node's lease, so a running kubelet is no reason to refuse.
   unconfirmed=$(unconfirmed_members)
-  grep -qxF "$name" <<<"$unconfirmed" || refuse_running_machine "$name" "$2"
+  grep -qxF "$name" <<<"$unconfirmed" || refuse_running_machine "$name" "$recorded" "$wanted"
   note "$name was replaced: removing what the old machine left in the cluster"
   if [[ $role == control-plane && $ETCD_TOPOLOGY == stacked ]]; then
-    # find_stacked_etcd chooses the member that gets the requests. To look for an old member, any will do: after a restore, the only member
-    # may be the new machine's, at this same address. The removal then needs a member at another address, which the second call finds.
-    find_stacked_etcd
-    if [[ -n $(leaving_ids "$STAYING" "$address") ]]; then
-      find_stacked_etcd "$address"
-      remove_members_at "$address" "$name" "$STAYING"
+    staying=$(staying_members "$recorded" "$wanted")
+    hosts=$(stacked_hosts "$wanted")
+    # To look for an old member, any member may be asked: after a restore, the only one may be the new machine's, at this same address. The
+    # removal then needs a member at another address.
+    asked=$(healthy_member "$hosts") || die_without_stacked_member
+    if [[ -n $(leaving_ids "$asked" "$staying" "$address") ]]; then
+      asked=$(healthy_member "$hosts" "$address") || die_without_stacked_member
+      remove_members_at "$asked" "$address" "$name" "$staying"
     fi
   fi
   delete_node "$name"
@@ -193,20 +173,20 @@ is_same_machine() {
   [[ ${now%%/*} != unknown && ${now%%/*}/${now##*/} == "${before%%/*}/${before##*/}" ]]
 }
 
-# remove_dead_members RECORD-LINES: takes the removed control plane nodes that are down out of etcd before the joins. etcd accepts no new
-# member while a voter is not connected, or while there is a learner. A member that still serves leaves after the joins.
+# remove_dead_members RECORD-LINES WANTED: takes the removed control plane nodes that are down out of etcd before the joins. etcd accepts
+# no new member while a voter is not connected, or while there is a learner. A member that still serves leaves after the joins.
 remove_dead_members() {
-  local name address
+  local asked name address
   while read -r name address; do
-    find_stacked_etcd "$address"
-    serves "$address" || remove_members_at "$address" "$name"
+    asked=$(healthy_member "$(stacked_hosts "$2")" "$address") || die_without_stacked_member
+    serves "$address" || remove_members_at "$asked" "$address" "$name"
   done < <(pick member 'name address' role=control-plane <<<"$1")
 }
 
-# refuse_running_machine NAME RECORD: ends the step if the old machine's kubelet still renews its Node's lease.
+# refuse_running_machine NAME RECORD WANTED: ends the step if the old machine's kubelet still renews its Node's lease.
 refuse_running_machine() {
   has_running_kubelet "$1" || return 0
-  if [[ -z $(pick member name name="$1" <<<"$MEMBERS") ]]; then
+  if [[ -z $(pick member name name="$1" <<<"$3") ]]; then
     die "$1 still runs, and the stack file now has another machine at its address" "switch $1 off, then $RUN_AGAIN"
   elif is_same_machine "$1" "$2"; then
     die "$1 is a member with another address than in the stack file" \
@@ -217,31 +197,30 @@ refuse_running_machine() {
   fi
 }
 
-# snapshot_before_second_member RECORD: takes a snapshot before etcd grows from one member to two. Two members need both for their quorum,
-# so a second member that fails can take the cluster down.
+# snapshot_before_second_member RECORD WANTED: takes a snapshot before etcd grows from one member to two. Two members need both for their
+# quorum, so a second member that fails can take the cluster down.
 snapshot_before_second_member() {
-  local had wanted
+  local had wanted asked
   had=$(pick member name role=control-plane <<<"$1" | wc -l)
-  wanted=$(pick member name role=control-plane <<<"$MEMBERS" | wc -l)
-  # BACKUP_SETTINGS_FILE is missing if backups are disabled.
+  wanted=$(pick member name role=control-plane <<<"$2" | wc -l)
   [[ $ETCD_TOPOLOGY == stacked && -s $BACKUP_SETTINGS_FILE ]] && ((had == 1 && wanted > 1)) || return 0
-  find_stacked_etcd
-  snapshot_before "a second member joins"
+  asked=$(healthy_member "$(stacked_hosts "$2")") || die_without_stacked_member
+  snapshot_before "$asked" "a second member joins"
 }
 
-# record_members RECORD: records the wanted members. The removed members stay in the record until they have left the cluster.
+# record_members RECORD WANTED: writes the new record, if it differs.
 record_members() {
   local members
-  members=$(new_record "$1")
+  members=$(new_record "$1" "$2")
   [[ $members == "$1" ]] || write_cluster_record members "$members"
 }
 
-# confirm_members RECORD STACK-FILE-LINES: updates the list of unconfirmed members, which are only known from a restored snapshot. A member
+# confirm_members RECORD: updates the list of unconfirmed members, which are only known from a restored snapshot. A member
 # leaves the list once this step has seen its machine's identity. A host in maintenance has the identity `-`, and stays on the list.
 confirm_members() {
   local before left
   before=$(unconfirmed_members)
   [[ -n $before ]] || return 0
-  left=$(among member name "$before" <<<"$1" | except member name "$(pick member name identity!=- <<<"$2")" | pick member name)
+  left=$(among member name "$before" <<<"$1" | except member name "$(pick member name identity!=- <<<"$MEMBERS")" | pick member name)
   [[ $left == "$before" ]] || write_cluster_record unconfirmed "$left"
 }

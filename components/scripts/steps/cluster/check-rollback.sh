@@ -2,9 +2,9 @@
 # Each finding is JSON with a `name`, a `why` and an `effect` (`RollbackFinding` of cli/commands/plan/rollback.ts). The effect `blocks` ends
 # the run, `restarts` and `unchecked` give warnings, and `accepted` is a blocking finding that the stack file accepts.
 # With ONLY_LIST, the step only prints the findings. SERVED_KINDS lists the kinds that the previous version serves, each as KIND.GROUP.
-# Uses api/kube.sh (ADMIN_CONF, api_answers, kube), api/nodes.sh (NO_VERSION, node_versions), lib/commands.sh (RUN_AGAIN, cannot_check).
-# Uses lib/lib.sh (STATE, WITHOUT_LOCK, die, not_checked, warn), lib/versions.sh (later_minor), lib/wait.sh (wait_until).
-# Uses lib/words.sh (first_lines, in_one_line).
+# Uses api/kube.sh (ADMIN_CONF, api_answers, kube), api/nodes.sh (NO_VERSION, node_versions), cluster/revisions.jq (JQ_REVISIONS).
+# Uses lib/commands.sh (RUN_AGAIN, cannot_check), lib/lib.sh (STATE, WITHOUT_LOCK, die, not_checked, warn), lib/versions.sh (later_minor).
+# Uses lib/wait.sh (wait_until), lib/words.sh (first_lines, in_one_line).
 : "${HOST_NAME:?}" "${KUBERNETES_VERSION:?}" "${API_SERVERS:?}" "${SERVED_KINDS:?}" "${OWN_NODES:?}" "${ACCEPTED:=}" "${ONLY_LIST:=}"
 
 # The step changes nothing, so it need not wait for the host's lock.
@@ -137,10 +137,6 @@ newer_kubelets() {
 # template, so 1.33 does not recognize the revisions that 1.34 has written.
 restarted_workloads() {
   [[ $KUBERNETES_VERSION == 1.33.* ]] || return 0
-  # jq takes each workload's newest revision, and selects it if its template lacks that field, `creationTimestamp`.
-  kube get --raw /apis/apps/v1/controllerrevisions | jq -r '[.items[]
-      | {revision, template: .data.spec.template, owner: (.metadata | [.ownerReferences[0].kind, .namespace, .ownerReferences[0].name] | join("/"))}]
-    | group_by(.owner)[] | max_by(.revision) | select(.template.metadata // {} | has("creationTimestamp") | not).owner
-    | select(test("^(StatefulSet|DaemonSet)/") and . != "DaemonSet/kube-system/kube-proxy")' |
+  kube get --raw /apis/apps/v1/controllerrevisions | jq -r "$JQ_REVISIONS"' workloads_without_timestamp' |
     as_findings restarts "Kubernetes 1.33 gives it a new revision, and may replace its pods once more"
 }

@@ -24,7 +24,7 @@ main() {
 recorded_members() {
   local recorded unconfirmed
   if [[ -f $ETCD_MEMBER ]]; then
-    HEALTHY_MEMBER=127.0.0.1 recorded_etcd_members
+    recorded_etcd_members 127.0.0.1
     return
   fi
   { recorded=$(recorded_field members) && unconfirmed=$(recorded_field unconfirmed); } || return 1

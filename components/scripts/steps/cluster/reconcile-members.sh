@@ -6,18 +6,14 @@
 # - NODES_IN_MAINTENANCE names the nodes in maintenance, and LOST_HOSTS those that were given up with `gone: true`.
 # - REMOVED names the nodes that the user has taken out of the stack file.
 # - ONLY_METADATA is set by `kubeadm-ha repair`, and keeps the step from removing nodes.
-#
-# `pick LAYOUT COLUMNS [CONDITION]` prints columns of such a list, where the column `line` is the whole line. `among LAYOUT COLUMN WORDS`
-# keeps the lines with one of the words, and `except` drops them. LAYOUT says which columns the list has (lib/records.sh): `node-metadata`
-# is for NODES, and `member` for the lines of the cluster's record (RECORD-LINES).
 # Uses api/cluster-record.sh (cluster_record, unconfirmed_members, write_cluster_record), api/kube.sh (kube).
 # Uses api/leases.sh (has_running_kubelet), api/nodes.sh (delete_node, node_states, nodes_down), cluster/node-dns.sh (NODE_DNS_LABEL).
-# Uses control-plane/join-control-plane.sh (CONTROL_PLANE_TAINT, EXCLUDING_LABEL, mark_node_dedicated), etcd/etcdctl.sh (remove_members_at).
-# Uses etcd/stacked-etcd.sh (find_stacked_etcd), lib/commands.sh (RUN_AGAIN, repair_advice, run_logged).
-# Uses lib/lib.sh (LOG, as_number, die, note), lib/members.sh (refuse_unknown_members, removed_members).
-# Uses lib/records.sh (JQ_COLUMNS, among, except, index_by_name, pick), lib/wait.sh (show_progress, wait_until).
-# Uses network/cilium.sh (has_own_cilium, wait_for_cilium), turns/leaving-volumes.sh (check_volumes).
-# Uses turns/turn-record.sh (TURN, TURN_OF_NODE, close_turn, cordon_node, return_node).
+# Uses control-plane/join-control-plane.sh (CONTROL_PLANE_TAINT, EXCLUDING_LABEL, mark_node_dedicated), etcd/etcdctl.sh (healthy_member).
+# Uses etcd/remove-members.sh (remove_members_at), etcd/stacked-etcd.sh (die_without_stacked_member, stacked_hosts).
+# Uses lib/commands.sh (RUN_AGAIN, repair_advice, run_logged), lib/lib.sh (LOG, as_number, die, note).
+# Uses lib/members.sh (refuse_unknown_members, removed_members), lib/records.sh (JQ_COLUMNS, among, except, index_by_name, pick).
+# Uses lib/wait.sh (show_progress, wait_until), network/cilium.sh (has_own_cilium, wait_for_cilium).
+# Uses turns/leaving-volumes.sh (check_volumes), turns/turn-record.sh (TURN, TURN_OF_NODE, close_turn, cordon_node, return_node).
 # Uses turns/turn.sh (await_clearance, begin_turn, describe_turn, end_turn).
 : "${HOST_NAME:?}" "${NODES:?}" "${CONTROL_PLANES:?}" "${ETCD_TOPOLOGY:?}" "${DRAIN_SECONDS:?}"
 : "${WORKERS_AT_ONCE:=}" "${NODES_IN_MAINTENANCE:=}" "${POOLS:=}" "${LOST_HOSTS:=}" "${RULES:=}" "${BEFORE_NODE:=}" "${AFTER_NODE:=}"
@@ -30,17 +26,22 @@ show_progress
 # This annotation has a worker's pool and that pool's limit, as `POOL LIMIT`. It is needed when the stack file no longer has the worker.
 IN_POOL=kubeadm-ha/pool
 
-# Our annotations of the Nodes, each under `NODE KEY`.
+# The names of all Nodes in the cluster.
+REGISTERED=''
+# Our annotations of the Nodes, each under `NODE KEY`. Of the annotation TURN, this only has the command that began the turn.
 declare -gA ANNOTATIONS=()
+# The nodes that are cordoned for their removal, and still exist.
+declare -gA LEAVING=()
+# The nodes whose applications and volumes cannot block their removal: lost hosts, and nodes of a restored snapshot, which may have left
+# long ago.
+FORCED_REMOVALS=''
 
 main() {
   local name labels taints
   local -A scheduling_of=()
-  # REGISTERED has the names of all Nodes in the cluster.
   REGISTERED=$(node_states | pick node-state name)
   refuse_missing_nodes
   read_annotations
-  # This fills scheduling_of from CONTROL_PLANES. Both the layout and the wanted column are called `scheduling`.
   index_by_name scheduling_of scheduling scheduling "$CONTROL_PLANES"
   while read -r name labels taints; do
     # `#-` turns the `-` for "none" into an empty list.
@@ -62,7 +63,7 @@ main() {
 # has_abandoned_turn NODE: succeeds if an interrupted `pulumi up` has left the node cordoned, for a change that the stack file no longer
 # has. The annotation TURN records an open turn, and the command that began it. A node in maintenance does not count.
 has_abandoned_turn() {
-  [[ ${ANNOTATIONS["$1 $TURN"]:-} == *'"by":"pulumi up"'* && " $NODES_IN_MAINTENANCE " != *" $1 "* ]]
+  [[ ${ANNOTATIONS["$1 $TURN"]:-} == "$CALLER" && " $NODES_IN_MAINTENANCE " != *" $1 "* ]]
 }
 
 # joined_nodes: prints the lines of the wanted nodes that have joined, and have a Node.
@@ -100,10 +101,8 @@ record_pools() {
 # record, and stays.
 remove_unwanted_nodes() {
   local recorded removed names unconfirmed name
-  # LEAVING has the nodes that are cordoned for their removal, and still exist.
-  declare -gA LEAVING=()
   recorded=$(cluster_record members)
-  removed=$(removed_members "$recorded" "$(pick node-metadata name <<<"$NODES")")
+  removed=$(removed_members "$recorded" "$NODES")
   [[ -n $removed ]] || return 0
   names=$(pick member name <<<"$removed")
   unconfirmed=$(unconfirmed_members)
@@ -112,8 +111,6 @@ remove_unwanted_nodes() {
   for name in $(among host name "$unconfirmed" <<<"$names" | except host name "$REMOVED $LOST_HOSTS"); do
     if has_running_kubelet "$name"; then refuse_unknown_members "$(pick member line name="$name" <<<"$removed")" ''; fi
   done
-  # FORCED_REMOVALS names the nodes whose applications and volumes cannot block their removal: lost hosts, and nodes of a restored snapshot,
-  # which may have left long ago.
   FORCED_REMOVALS="$LOST_HOSTS $(xargs <<<"$unconfirmed")"
   # check_volumes takes the nodes that leave, and those of them that are lost already. The layout `host` also fits a list of names.
   check_volumes "$names" "$(among host name "$FORCED_REMOVALS" <<<"$names")"
@@ -130,7 +127,6 @@ cordon_leaving() {
   local name names
   [[ -n $1 ]] || return 0
   mapfile -t names <<<"$1"
-  # This waits until no application blocks the removal, and ends the step otherwise.
   await_clearance "$(describe_turn remove "${names[@]}")"
   for name in "${names[@]}"; do
     LEAVING[$name]=yes
@@ -202,12 +198,11 @@ empty_node() {
 
 # remove_member NAME ADDRESS ROLE: removes the node from etcd, from Kubernetes and from the cluster's record.
 remove_member() {
-  local name=$1 recorded
+  local name=$1 asked recorded
   note "removing $name"
   if [[ $3 == control-plane && $ETCD_TOPOLOGY == stacked ]]; then
-    # This chooses a healthy member at another address, through which the leaving member is removed.
-    find_stacked_etcd "$2"
-    remove_members_at "$2" "$name" "$(pick node-metadata name <<<"$NODES")"
+    asked=$(healthy_member "$(stacked_hosts)" "$2") || die_without_stacked_member
+    remove_members_at "$asked" "$2" "$name" "$(pick node-metadata name <<<"$NODES")"
   fi
   delete_node "$name"
   unset 'LEAVING[$name]'
@@ -233,7 +228,7 @@ read_annotations() {
   # The jq function `turn` (TURN_OF_NODE) gives the checked record of a Node's turn, which replaces the raw annotation. `as_line`
   # (JQ_COLUMNS) keeps a value from beginning another line.
   lines=$(kube get nodes -o json | jq -r --arg turn "$TURN" "$JQ_COLUMNS $TURN_OF_NODE"'.items[]
-    | "\(.metadata.name) \(.metadata.annotations + {($turn): turn} | to_entries[] | select(.key | startswith("kubeadm-ha/")) | "\(.key) \(.value | as_line)")"')
+    | "\(.metadata.name) \(.metadata.annotations + {($turn): turn.by} | to_entries[] | select(.key | startswith("kubeadm-ha/")) | "\(.key) \(.value | as_line)")"')
   while read -r node key value; do
     ANNOTATIONS["$node $key"]=$value
   done <<<"$lines"

@@ -12,8 +12,6 @@
 
 main() {
   local id
-  # is_set_up says that kubeadm has configured this host's kubelet. joined_before says that the host is marked as a node of the cluster
-  # CLUSTER_ID, either by an earlier init or join, or by the step `prepare` when it adopted the host.
   { is_set_up && joined_before; } || die "this host is no member of a cluster, so there is nothing to take over" \
     "put a control plane of the running cluster first in controlPlanes; for a new cluster, remove the section adopt and use another stack"
   refuse_other_keys
@@ -34,8 +32,7 @@ main() {
   # CREDENTIALS is the number `keys.credentials`. If the cluster has a higher number, it has revoked this stack's credentials.
   [[ -z $CREDENTIALS ]] || refuse_revoked_credentials "$CREDENTIALS"
   [[ $ETCD_TOPOLOGY != stacked ]] || snapshot_stacked_etcd "$id"
-  # ETCD_ENDPOINTS is only given for an etcd that the user runs, and only with backups enabled. was_adopted succeeds if the step `prepare`
-  # has adopted this host, and so created the directory BEFORE_ADOPTION. It fails on a host that kubeadm-ha itself has set up.
+  # ETCD_ENDPOINTS is only given for an etcd that the user runs, and only with backups enabled.
   if [[ -n $ETCD_ENDPOINTS ]] && was_adopted; then save_existing_etcd "$BEFORE_ADOPTION/etcd.db"; fi
   record_adopted_cluster
 }
@@ -59,7 +56,5 @@ refuse_other_keys() {
 # snapshot, so that this file is not overwritten.
 snapshot_stacked_etcd() {
   serves "$ADDRESS" || die "the etcd member on this host does not serve; the cluster was not changed" "repair it, then $RUN_AGAIN"
-  # shellcheck disable=SC2034 # snapshot_before takes the snapshot from the member at this address
-  HEALTHY_MEMBER=$ADDRESS
-  if [[ $1 == "$CLUSTER_ID" ]]; then snapshot_before "the first run"; else snapshot_before_takeover; fi
+  if [[ $1 == "$CLUSTER_ID" ]]; then snapshot_before "$ADDRESS" "the first run"; else snapshot_before_takeover "$ADDRESS"; fi
 }

@@ -6,7 +6,8 @@
 # Uses control-plane/running-pods.sh (refuse_second_manifests).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, last_error, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (replace_static_pods, without_kubelet), etcd/etcd-upgrade.sh (running_versions).
-# Uses etcd/etcdctl.sh (can_restart, release_member), etcd/snapshots.sh (snapshot_before), etcd/stacked-etcd.sh (find_stacked_etcd).
+# Uses etcd/etcdctl.sh (healthy_member), etcd/snapshots.sh (snapshot_before).
+# Uses etcd/stacked-etcd.sh (die_without_stacked_member, release_stacked_member, stacked_hosts).
 # Uses lib/commands.sh (RUN_AGAIN, cannot_check, run_logged), lib/flush.sh (end_work, flush_to_disk).
 # Uses lib/lib.sh (AFTER_FAILURE, STATE, die, note), lib/paths.sh (MANIFESTS), lib/proxy.sh (use_proxy), lib/versions.sh (older).
 # Uses lib/wait.sh (wait_until), node/node-baseline.sh (refresh_baseline_copies), node/update-node.sh (uncordon_unless_half_changed).
@@ -15,7 +16,7 @@
 # This directory has the previous manifest in `former/`, and the new manifest in `new/`. It exists until one of them is known to work.
 INTERMEDIATE=$STATE/intermediate-etcd
 
-# If the step fails, `die` calls this function. An earlier step may have cordoned the node, and after a failure no later step uncordons it.
+# An earlier step may have cordoned the node, and after a failure no later step uncordons it.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=uncordon_unless_half_changed
 
@@ -25,7 +26,6 @@ main() {
     note "not a member yet"
     return
   fi
-  # A copy of a manifest in the kubelet's directory could run in place of the manifest that this step changes.
   refuse_second_manifests
   release=$(etcd_release_in <"$MANIFESTS/etcd.yaml")
   [[ -n $release ]] || cannot_check "whether this member needs etcd $INTERMEDIATE_ETCD, because the tag of its image is no version" \
@@ -42,13 +42,12 @@ main() {
   wait_for_static_pods || return_to_former_etcd
   # The baseline gets the new manifest, or a later update would take it for a manual change.
   refresh_baseline_copies "$MANIFESTS/etcd.yaml"
-  # `end_work` flushes the disk, and deletes the directory.
   end_work "$INTERMEDIATE"
 }
 
 # replace_etcd_image: downloads the image, waits until the cluster can spare this node's etcd and API server, and restarts etcd.
 replace_etcd_image() {
-  local others name
+  local asked others name
   # This is a subshell, so that only the download uses the proxy.
   grep -qxF "$IMAGE" <(ctr -n k8s.io images ls -q) || (use_proxy && fetch_image "$IMAGE") || exit 1
   # An interrupted run may have stopped the kubelet and etcd.
@@ -56,17 +55,14 @@ replace_etcd_image() {
   # Reading a field of the cluster's record only serves to test the API.
   wait_until 300 "the API" cluster_record clusterId || die "the Kubernetes API does not answer" \
     "see /var/log/pods on this host, and the other control planes, then $RUN_AGAIN; nothing was restarted"
-  # This chooses a working member, which the following calls of etcdctl ask.
-  find_stacked_etcd
+  asked=$(healthy_member "$(stacked_hosts)") || die_without_stacked_member
   # The last line is the newest version of any member. If that is still older, this node is the first to upgrade, and takes a snapshot.
-  if older "$(running_versions | tail -n 1)" "$INTERMEDIATE_ETCD"; then snapshot_before "etcd $INTERMEDIATE_ETCD"; fi
+  if older "$(running_versions "$asked" | tail -n 1)" "$INTERMEDIATE_ETCD"; then snapshot_before "$asked" "etcd $INTERMEDIATE_ETCD"; fi
   others=$(other_control_planes)
   if [[ -n $others ]]; then
-    # This node's API server stops with its etcd, so another API server must be ready. From here on, etcdctl asks another member.
+    # This node's API server stops with its etcd, so another API server must be ready.
     require_api_server "$others"
-    find_stacked_etcd "$ADDRESS"
-    # This waits until etcd can do without the member, and hands its leadership over (etcd/etcdctl.sh).
-    release_member can_restart
+    release_stacked_member
   fi
   # This deletes the copies that an interrupted run may have left.
   end_work "$INTERMEDIATE"

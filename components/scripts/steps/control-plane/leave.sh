@@ -10,11 +10,10 @@ main() {
   # The file PRESENT_PODS lists the user's static pods on this host. `address` selects those that have a virtual IP.
   names=$(pods_in "$PRESENT_PODS" address)
   [[ -n $names ]] || return 0
-  # The pods' files are copied into FORMER_PODS, so that they can be put back. After a success, end_work deletes these copies.
-  keep_former_pods "$names"
+  keep_former_pods "$names" "$ENDPOINT"
   give_up_virtual_ips
-  if ! endpoint_still_answers; then
-    return_to_former_pods
+  if ! endpoint_still_answers "$ENDPOINT"; then
+    return_to_former_pods "$ENDPOINT"
     die "no other control plane takes over the endpoint $ENDPOINT, so this host has its static pods back, and stays a member" \
       "see why in /var/log/pods on the others, then $RUN_AGAIN;\
  if a restore follows, switch this host off, and put its entry back with \`gone: true\`"

@@ -17,11 +17,12 @@ export WITHOUT_LOCK=yes
 HOLDER="the renewal of certificates by the timer on $HOST_NAME"
 # This becomes `unfinished` if the lock's previous holder has not finished its work. `unlock` then passes that on to the next holder.
 UNFINISHED=''
+# The result of the last attempt to take the lock: `taken`, `held` by somebody else, or `unavailable`.
+LOCK_STATE=''
 
 main() {
   [[ -f /etc/kubernetes/admin.conf ]] || return 0
   await_synchronized_clock
-  # stale_components prints the components that still run with a certificate from before its renewal.
   is_due_within 30 || [[ -n $(stale_components) ]] || return 0
   # The step waits up to 15 minutes for the lock. The next attempt is in a week, so a certificate that ends within eight days is renewed
   # even without the lock.
@@ -29,7 +30,6 @@ main() {
     note "another operation is under way, or has left a control plane down; the certificates are renewed next week"
     return
   fi
-  # If the step fails from here on, `die` calls the function in AFTER_FAILURE, and so releases the Lease. take_lock takes the host's lock.
   # shellcheck disable=SC2034 # die reads it.
   AFTER_FAILURE=unlock
   take_lock
@@ -55,7 +55,6 @@ is_due_within() {
 #   as unfinished for the next holder.
 may_renew() {
   local previous_holder
-  # The lock is taken for 300 s. LOCK_STATE becomes `taken`, `held` by somebody else, or `unavailable`.
   IFS=$'\t' read -r LOCK_STATE previous_holder _ <<<"$(take_cluster_lock "$HOLDER" 300)"
   # An operation that finishes deletes the Lease. So a Lease that still names another holder is left from an unfinished operation.
   if [[ $LOCK_STATE == taken && -n $previous_holder && $previous_holder != "$HOLDER" ]]; then UNFINISHED=unfinished; fi

@@ -9,20 +9,19 @@
 # Uses control-plane/control-plane-files.sh (WANTED_FILES, install_files, reads_changed_files).
 # Uses control-plane/control-plane-keys.sh (NEW_KEYS, apply_key_rotation_phase, install_keys).
 # Uses control-plane/control-plane-smoke-test.sh (check_control_plane_before_change, smoke_test_control_plane).
-# Uses control-plane/control-plane-update.sh (keep_present_baseline, repair_before_change, update_node_and_kubelet_configmap).
-# Uses control-plane/control-plane-update.sh (upload_configmap), control-plane/existing-etcd.sh (NEW_ETCD_CA).
+# Uses control-plane/control-plane-update.sh (keep_present_baseline, repair_and_run, update_node_and_kubelet_configmap, upload_configmap).
+# Uses control-plane/existing-etcd.sh (NEW_ETCD_CA).
 # Uses control-plane/failover-server.sh (replace_pods_and_set_server, return_to_chosen_server, server_for_update, uses_server).
 # Uses control-plane/kubeadm-certificates.sh (add_certificate_names, api_server_must_restart, renew_certificates).
 # Uses control-plane/kubeadm-certificates.sh (restart_with_renewed_certificates).
 # Uses control-plane/kubeadm-upgrade.sh (kubeadm_configmap_version, update_kubeadm_rbac, use_own_api_server).
-# Uses control-plane/login-kubeconfig.sh (KUBECONFIG_USER_FILE, login_user_kubeconfig).
+# Uses control-plane/login-kubeconfig.sh (KUBECONFIG_USER_FILE, login_user_kubeconfig, remove_login_kubeconfig).
 # Uses control-plane/render-static-pods.sh (SETTINGS_FILE, delete_rendered_files, render_manifests, verifies_kubelets).
 # Uses control-plane/running-pods.sh (require_running_as_written).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, roll_back_manifests_and_die, save_former_manifests, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (RENDERED, add_wanted_files_to_rendered, static_pods, without_kubelet).
-# Uses control-plane/teardown-control-plane.sh (remove_login_kubeconfig).
-# Uses control-plane/version-rollback.sh (await_former_kube_proxy, roll_back_in_place, roll_back_kubelet).
-# Uses etcd/etcdctl.sh (can_restart, release_member), etcd/stacked-etcd.sh (find_stacked_etcd), lib/baseline.sh (BASELINES).
+# Uses control-plane/version-rollback.sh (await_former_kube_proxy, roll_back_in_place, roll_back_kubelet), etcd/etcdctl.sh (healthy_member).
+# Uses etcd/stacked-etcd.sh (die_without_stacked_member, release_stacked_member, stacked_hosts), lib/baseline.sh (BASELINES).
 # Uses lib/commands.sh (RUN_AGAIN), lib/fault.sh (FAULT), lib/flush.sh (end_work), lib/lib.sh (AFTER_FAILURE, LOG, PKI, die, note).
 # Uses lib/paths.sh (FORMER_MANIFESTS, MANIFESTS), node/key-files.sh (SIGNER_CERTIFICATE), node/kubelet.sh (kubelet_version).
 # Uses node/update-node.sh (uncordon_unless_half_changed).
@@ -31,20 +30,23 @@
 : "${CONTAINERD_PACKAGE:?}" "${OPEN_FILES:?}" "${VERIFY_KUBELETS:=}" "${PROFILE:=}" "${PATCHES:=}" "${OWN_CONFIG:=}" "${KEYS_STAGE:=}"
 : "${ROLLBACK:=}" "${SERVED_PORTS:=}" "${CLIENT_ENVIRONMENT:=}" "${FAILOVER_SERVER:=}"
 
-# If the step fails, `die` calls this function, which uncordons the node unless its change is half done.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=uncordon_unless_half_changed
+# The static pods that this step has restarted.
+RESTARTED=()
 
 main() {
   case $ROLLBACK in
-    in-turns) roll_back_kubelet ;;
-    in-place) roll_back_in_place ;;
+    in-turns)
+      keep_present_baseline
+      repair_and_run roll_back_kubelet "$KUBEADM_CONFIG" "$OWN_CONFIG" "$PATCHES"
+      ;;
+    in-place) roll_back_in_place "$KUBEADM_CONFIG" "$OWN_CONFIG" "$PATCHES" ;;
     *) update_control_plane ;;
   esac
 }
 
 update_control_plane() {
-  local running_kubelet renew_before
   # At its end, a run repeats this step with VERIFY_KUBELETS=now, to make the API server verify the kubelets' certificates. If the server
   # does that already, nothing is left to do. The exception is an interrupted update, which has left its SETTINGS_FILE behind.
   if [[ $VERIFY_KUBELETS == now && ! -f $SETTINGS_FILE ]] && verifies_kubelets "$MANIFESTS"; then
@@ -52,14 +54,14 @@ update_control_plane() {
     keep_present_baseline
     return
   fi
-  # This makes sure that the kubelet, the API and the etcd member work, and sets HOST_HAS_JOINED. A new host is left to the step `join`.
-  repair_before_change
-  [[ $HOST_HAS_JOINED == yes ]] || return 0
-  # kubeadm's configuration goes into SETTINGS_FILE, and the wanted manifests go into the directory RENDERED.
-  render_manifests
-  update_kubeadm_rbac
-  # KEYS_STAGE is empty unless the cluster's keys are being rotated, or have been. apply_key_rotation_phase installs the keys of the current
-  # phase.
+  repair_and_run update_joined_node
+}
+
+update_joined_node() {
+  local running_kubelet renew_before
+  render_manifests "$KUBEADM_CONFIG" "$OWN_CONFIG" "$PATCHES"
+  update_kubeadm_rbac "$KUBEADM_CONFIG"
+  # KEYS_STAGE is empty unless the cluster's keys are being rotated, or have been.
   if [[ -n $KEYS_STAGE ]]; then
     apply_key_rotation_phase
   elif [[ -d $BASELINES/update ]]; then
@@ -100,14 +102,13 @@ remove_former_kubeconfig() {
   local former
   former=$(cat "$KUBECONFIG_USER_FILE" 2>>"$LOG") || return 0
   [[ $former != "$KUBECONFIG_USER" ]] || return 0
-  LOGIN_USER=$former remove_login_kubeconfig
+  remove_login_kubeconfig "$former"
   rm -f "$KUBECONFIG_USER_FILE"
 }
 
 # update_static_pods: replaces the static pods that have changed, runs their smoke test, and sets RESTARTED to their names.
 update_static_pods() {
   local name server changed=()
-  RESTARTED=()
   for name in $(static_pods); do
     if has_changed "$name" || { [[ $name == kube-apiserver ]] && api_server_must_restart; }; then changed+=("$name"); fi
   done
@@ -116,7 +117,7 @@ update_static_pods() {
   if ((${#changed[@]} > 0)); then
     # `server` is the address at which the kubelet and the controller manager are to reach the API. It is empty without `failover: fast`.
     # The controller manager must restart to use another address.
-    server=$(server_for_update)
+    server=$(server_for_update "$FAILOVER_SERVER")
     if [[ -n $server && " ${changed[*]} " != *" kube-controller-manager "* ]] && ! uses_server controller-manager "$server"; then
       changed+=(kube-controller-manager)
     fi
@@ -153,14 +154,13 @@ has_changed() {
 # prepare_restart NAME...: makes sure that the API and etcd stay available while these static pods restart. Before a change of version, it
 # also takes a snapshot of a stacked etcd.
 prepare_restart() {
-  local others recorded
+  local others recorded asked
   # `recorded` is the version in kubeadm's ConfigMap. The first node to be updated changes it, so it is only old on that node.
   recorded=$(kubeadm_configmap_version)
-  # In a rollback, this waits until kube-proxy has gone back, because kube-proxy must not be newer than an API server.
   await_former_kube_proxy "$recorded"
   if [[ $ETCD_TOPOLOGY == stacked ]] && { [[ $recorded != "$KUBERNETES_VERSION" ]] || etcd_release_changes; }; then
-    find_stacked_etcd
-    snapshot_before_version "$recorded"
+    asked=$(healthy_member "$(stacked_hosts)") || die_without_stacked_member
+    snapshot_before_version "$asked" "$recorded"
   fi
   others=$(other_control_planes)
   if [[ -z $others ]]; then
@@ -168,9 +168,5 @@ prepare_restart() {
     return
   fi
   require_api_server "$others"
-  if [[ " $* " == *" etcd "* ]]; then
-    find_stacked_etcd "$ADDRESS"
-    # This waits until etcd can do without the member, and hands its leadership over (etcd/etcdctl.sh).
-    release_member can_restart
-  fi
+  if [[ " $* " == *" etcd "* ]]; then release_stacked_member; fi
 }

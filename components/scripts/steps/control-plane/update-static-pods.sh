@@ -25,23 +25,21 @@ main() {
     note "the join starts the static pods"
     return
   fi
-  # A copy of a manifest in the kubelet's directory could run in place of the manifest that this step changes.
   refuse_second_manifests
   changed=$(changed_user_pods)
-  [[ -z $changed ]] || keep_former_pods "$changed"
+  [[ -z $changed ]] || keep_former_pods "$changed" "$ENDPOINT"
   install_user_pods
   # FORMER_PODS has the previous files of the changed pods, and their names. keep_former_pods has just created it, or an interrupted run
-  # has left it. In both cases the new pods are untested. If user_pods_work fails, it sets FAULT to the reason.
+  # has left it. In both cases the new pods are untested.
   [[ -d $FORMER_PODS ]] || return 0
   user_pods_work "$(<"$FORMER_PODS/names")" || undo "$FAULT"
-  endpoint_still_answers || undo "the API does not answer at $ENDPOINT with the new static pods"
-  # The new pods work, so `end_work` deletes the copies.
+  endpoint_still_answers "$ENDPOINT" || undo "the API does not answer at $ENDPOINT with the new static pods"
   end_work "$FORMER_PODS"
 }
 
 # undo ERROR: puts the previous pods back, and ends the step with this error.
 undo() {
-  return_to_former_pods
+  return_to_former_pods "$ENDPOINT"
   die "$1" "correct staticPods in the stack file, or this host's staticPodValues, then $RUN_AGAIN;\
  this control plane node has its previous static pods back, and the next ones were not changed"
 }

@@ -4,49 +4,42 @@
 # The step prints the time, and the names of the dropped members.
 #
 # There are three lists, each with a line for each member:
-# - MEMBERS has the members that the stack file wants.
+# - MEMBERS and WANTED have the members that the stack file wants (lib/members.sh).
 # - RECORD has the members that kubeadm-ha has recorded. It is stored in etcd, so it needs no Kubernetes API, and is in every snapshot.
 # - ETCD-MEMBERS is etcd's own list, or a part of that list.
-# `pick LAYOUT COLUMNS COLUMN=VALUE...` prints columns of the matching lines. `except LAYOUT COLUMN WORDS` drops the matching lines.
-# The layout `member` names the columns of the first two lists, and the layout `etcd` those of the third (lib/records.sh).
 # Uses backup/upgrade-snapshots.sh (snapshot_before_version).
-# Uses etcd/etcd-member.sh (refuse_unknown_etcd_members, require_majority, write_etcd_record).
-# Uses etcd/etcd-upgrade.sh (make_etcd_ready_for, release_before_upgrade, running_versions).
-# Uses etcd/etcdctl.sh (etcd_members, etcd_record, host_of, refuse_majority_loss, remove_etcd_member, serves).
+# Uses etcd/etcd-member.sh (await_healthy_member, die_without_majority, refuse_another_etcd, refuse_unknown_etcd_members).
+# Uses etcd/etcd-member.sh (write_etcd_record), etcd/etcd-upgrade.sh (make_etcd_ready_for, release_before_upgrade, running_versions).
+# Uses etcd/etcdctl.sh (etcd_members, etcd_record, host_of, serves), etcd/remove-members.sh (refuse_majority_loss, remove_etcd_member).
 # Uses lib/commands.sh (RUN_AGAIN, cannot_check), lib/lib.sh (die).
 # Uses lib/members.sh (IF_SAME_MACHINE, new_record, recorded_address, removed_members, replaced_members, staying_members, wanted_members).
 # Uses lib/records.sh (except, pick), lib/versions.sh (lowest_etcd_before, minor_of, older).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${KUBERNETES_VERSION:?}" "${MEMBERS:?}" "${INTERMEDIATE_ETCD:=}" "${REMOVED:=}"
 
 main() {
-  require_majority
-  refuse_unknown_etcd_members "$(pick member name <<<"$MEMBERS") $REMOVED"
-  refuse_unsafe_etcd_version
-  snapshot_before_kubernetes_change
+  local asked recorded wanted members leaving replaced removed
+  asked=$(await_healthy_member "$MEMBERS") || die_without_majority "$MEMBERS"
+  refuse_another_etcd "$asked"
+  refuse_unknown_etcd_members "$asked" "$(pick member name <<<"$MEMBERS") $REMOVED"
+  refuse_unsafe_etcd_version "$asked"
+  snapshot_before_kubernetes_change "$asked"
   # `recorded` is our record, and `members` is etcd's own list. `replaced` names the members whose machine differs from the recorded one,
   # and `removed` the members that the stack file has dropped. `leaving` is etcd's list without the members that stay.
-  local recorded members leaving replaced removed
-  recorded=$(etcd_record members)
-  # A host in maintenance keeps its recorded line.
-  MEMBERS=$(wanted_members "$recorded")
-  members=$(etcd_members)
-  replaced=$(replaced_members "$recorded")
-  removed=$(removed_members "$recorded" | pick member name)
+  recorded=$(etcd_record "$asked" members)
+  wanted=$(wanted_members "$recorded" "$MEMBERS")
+  members=$(etcd_members "$asked")
+  replaced=$(replaced_members "$recorded" "$wanted")
+  removed=$(removed_members "$recorded" "$wanted" | pick member name)
   # The members that stay are taken out by name, because one of them may have the address of a member that leaves.
-  leaving=$(except etcd name "$(staying_members "$recorded")" <<<"$members")
+  leaving=$(except etcd name "$(staying_members "$recorded" "$wanted")" <<<"$members")
   refuse_running_machines "$replaced" "$recorded" "$leaving"
-  # refuse_majority_loss gets the ids of all voters that will leave. If no machine is replaced, they leave one at a time (ONE_AT_A_TIME).
-  # The quorum then shrinks with each removal, so more of them may go.
-  # shellcheck disable=SC2034 # refuse_majority_loss reads it
-  [[ -n $replaced ]] || local ONE_AT_A_TIME=yes
   # shellcheck disable=SC2046 # a list of ids
-  refuse_majority_loss $(etcd_ids_of "$replaced $removed" "$recorded" "$(pick etcd line learner=false <<<"$leaving")")
-  remove_learners "$members"
-  remove_named_members "$replaced" "$recorded" "$leaving"
-  remove_named_members "$(not_serving "$removed" "$recorded")" "$recorded" "$leaving"
-  record_etcd_members "$recorded"
-  # Before some upgrades, etcd must save a checkpoint, so that the new version does not replay old log entries.
-  make_etcd_ready_for "$ETCD_VERSION"
+  refuse_majority_loss "$asked" "$replaced" $(etcd_ids_of "$replaced $removed" "$recorded" "$(pick etcd line learner=false <<<"$leaving")")
+  remove_learners "$asked" "$members"
+  remove_named_members "$asked" "$replaced" "$recorded" "$leaving"
+  remove_named_members "$asked" "$(not_serving "$removed" "$recorded")" "$recorded" "$leaving"
+  record_etcd_members "$asked" "$recorded" "$wanted"
+  make_etcd_ready_for "$asked" "$ETCD_VERSION"
   # The time changes this step's output, which makes the step reconcile-etcd-members run after each check. That is needed when a failed run
   # has removed members, and the user has then reverted the stack file.
   printf '%(%s)T%s' -1 "${removed:+ ${removed//$'\n'/ }}"
@@ -61,11 +54,11 @@ etcd_ids_of() {
   done
 }
 
-# refuse_unsafe_etcd_version: ends the step if etcd cannot change to ETCD_VERSION. etcd can neither be downgraded nor skip a minor version,
-# and some releases only upgrade from a late patch release.
+# refuse_unsafe_etcd_version ASKED: ends the step if etcd cannot change to ETCD_VERSION. etcd can neither be downgraded nor skip a minor
+# version, and some releases only upgrade from a late patch release.
 refuse_unsafe_etcd_version() {
   local running lowest highest
-  running=$(running_versions)
+  running=$(running_versions "$1")
   [[ -n $running ]] || cannot_check "whether etcd can change to $ETCD_VERSION, because no member reports its version" \
     "see that enough of its members are healthy for quorum"
   lowest=$(head -n 1 <<<"$running") highest=$(tail -n 1 <<<"$running")
@@ -79,21 +72,20 @@ refuse_unsafe_etcd_version() {
     die "etcd runs $lowest and the stack file wants $ETCD_VERSION: etcd upgrades one minor version at a time" \
       "set etcd.version to a 3.$((running_minor + 1)) first; nothing was changed"
   # The upgrade starts from the oldest running release, or from INTERMEDIATE_ETCD, a later patch release that this run may install first.
-  # lowest_etcd_before prints the oldest release from which etcd allows the upgrade.
   if ((wanted_minor != running_minor)) && older "$(release_before_upgrade "$lowest")" "$(lowest_etcd_before "$wanted_minor")"; then
     die "etcd runs $lowest: upgrades to 3.$wanted_minor are safe from $(lowest_etcd_before "$wanted_minor") on (etcd's upgrade guide)" \
       "set etcd.version to the newest 3.$running_minor first; nothing was changed"
   fi
 }
 
-# snapshot_before_kubernetes_change: runs in this step because, with an external etcd, an etcd host must take that snapshot.
+# snapshot_before_kubernetes_change ASKED: runs in this step because, with an external etcd, an etcd host must take that snapshot.
 snapshot_before_kubernetes_change() {
   local recorded
-  recorded=$(etcd_record version)
+  recorded=$(etcd_record "$1" version)
   [[ $recorded != "$KUBERNETES_VERSION" ]] || return 0
   # A new cluster has recorded neither a version nor members, and needs no snapshot.
-  [[ -z $recorded$(etcd_record members) ]] || snapshot_before_version "$recorded"
-  write_etcd_record version "$KUBERNETES_VERSION"
+  [[ -z $recorded$(etcd_record "$1" members) ]] || snapshot_before_version "$1" "$recorded"
+  write_etcd_record "$1" version "$KUBERNETES_VERSION"
 }
 
 # refuse_running_machines NAMES RECORD ETCD-MEMBERS: ends the step if the old machine of one of these replaced members still serves.
@@ -101,7 +93,7 @@ refuse_running_machines() {
   local name client
   for name in $1; do
     client=$(pick etcd client peer="https://$(recorded_address "$name" "$2"):2380" learner=false <<<"$3")
-    # A member without a client URL has never started. IF_SAME_MACHINE, below, is the advice for a machine that only looks replaced.
+    # A member without a client URL has never started.
     [[ -n $client && $client != - ]] || continue
     ! serves "$(host_of "$client")" ||
       die "the old machine of $name still runs, and the stack file now has another one under this name" \
@@ -109,12 +101,12 @@ refuse_running_machines() {
   done
 }
 
-# remove_learners ETCD-MEMBERS: removes all learners. No member joins during this step, so each learner is left from an interrupted join.
+# remove_learners ASKED ETCD-MEMBERS: removes all learners. No member joins during this step, so each is left from an interrupted join.
 remove_learners() {
   local id name
   while read -r id name; do
-    remove_etcd_member "$id" "$name, a learner"
-  done < <(pick etcd 'id name' learner=true <<<"$1")
+    remove_etcd_member "$1" "$id" "$name, a learner"
+  done < <(pick etcd 'id name' learner=true <<<"$2")
 }
 
 # not_serving NAMES RECORD: prints the names whose member does not serve. Such members must leave first, because no member can join while
@@ -124,21 +116,21 @@ not_serving() {
   for name in $1; do serves "$(recorded_address "$name" "$2")" || printf '%s\n' "$name"; done
 }
 
-# remove_named_members NAMES RECORD ETCD-MEMBERS: removes the etcd members that belong to these recorded names.
+# remove_named_members ASKED NAMES RECORD ETCD-MEMBERS: removes the etcd members that belong to these recorded names.
 remove_named_members() {
-  local name id members
-  for name in $1; do
-    for id in $(etcd_ids_of "$name" "$2" "$3"); do
+  local asked=$1 names=$2 recorded=$3 leaving=$4 name id members
+  for name in $names; do
+    for id in $(etcd_ids_of "$name" "$recorded" "$leaving"); do
       # The list is read again, because remove_learners may already have removed this member.
-      members=$(etcd_members)
-      if [[ -n $(pick etcd id id="$id" <<<"$members") ]]; then remove_etcd_member "$id" "$name"; fi
+      members=$(etcd_members "$asked")
+      if [[ -n $(pick etcd id id="$id" <<<"$members") ]]; then remove_etcd_member "$asked" "$id" "$name"; fi
     done
   done
 }
 
-# record_etcd_members RECORD: records the wanted members, if that changes the record. Dropped members stay in it until they have left etcd.
+# record_etcd_members ASKED RECORD WANTED: writes the new record, if it differs.
 record_etcd_members() {
   local members
-  members=$(new_record "$1")
-  [[ $members == "$1" ]] || write_etcd_record members "$members"
+  members=$(new_record "$2" "$3")
+  [[ $members == "$2" ]] || write_etcd_record "$1" members "$members"
 }

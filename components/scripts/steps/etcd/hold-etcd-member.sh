@@ -5,13 +5,12 @@
 #   release  ends the block, and waits until the API server has reconnected; CONNECTIONS is the number that `hold` has printed
 # The defragmentation does not depend on either action, so they only warn if they do not succeed.
 # Uses guard/guards.sh (GUARD_HOLD, taken_out), lib/lib.sh (WITHOUT_LOCK, as_number, warn), lib/wait.sh (wait_until).
-# Uses smoke-test/cluster-smoke-test.sh (HOLD_SECONDS).
 : "${HOST_NAME:?}" "${ACTION:?}" "${MEMBER_NAME:?}" "${MEMBER_ADDRESS:?}" "${CONNECTIONS:=}"
 
 # The step does not take the host's lock, because the action `release` must not wait for another step.
 WITHOUT_LOCK=yes
 # A hold expires after this time, in case the command is killed before `release`. It outlasts the 620 s that a defragmentation may take.
-HOLD_SECONDS=900
+LONGEST_HOLD_SECONDS=900
 
 main() {
   case $ACTION in
@@ -21,12 +20,13 @@ main() {
 }
 
 hold_member() {
-  local uptime to_member to_others
+  local uptime peers to_member to_others
   if ! systemctl is-active --quiet kubeadm-ha-guard-etcd.service; then
     warn_not_held "the etcd guard does not run" "\`pulumi up\` installs the guard, and \`kubeadm-ha repair $HOST_NAME\` starts it"
     return
   fi
-  count_etcd_connections
+  peers=$(etcd_connections)
+  to_member=$(connections_to_member "$peers") to_others=$(most_connections_to_another "$peers")
   # The API server must keep a connection to some other member. The guard cannot ensure that: it only knows which members are healthy.
   if ((to_member > 0 && to_others == 0)); then
     warn_not_held "the API server is connected to no other member" "see \`kubeadm-ha status\`"
@@ -35,7 +35,7 @@ hold_member() {
   uptime=$(cut -d. -f1 /proc/uptime | as_number)
   install -d -m 0700 "${GUARD_HOLD%/*}"
   # The guard reads the file GUARD_HOLD. It blocks the member that is named there until the host's uptime reaches the given seconds.
-  printf '%s %s\n' "$MEMBER_NAME" $((uptime + HOLD_SECONDS)) >"$GUARD_HOLD"
+  printf '%s %s\n' "$MEMBER_NAME" $((uptime + LONGEST_HOLD_SECONDS)) >"$GUARD_HOLD"
   printf 'connections %s\n' "$to_member"
   wait_until 15 "the guard to take $MEMBER_NAME out" member_is_out ||
     warn_not_held "the etcd guard has not taken it out within 15 s" "see \`journalctl -u kubeadm-ha-guard-etcd\` on $HOST_NAME"
@@ -63,18 +63,25 @@ member_is_out() {
 # client reconnects in its own time. The number CONNECTIONS may never be reached, because the API server may have stopped or have fewer
 # clients now. So it is also enough if the member has as many connections as any other member.
 member_is_used() {
-  local to_member to_others
-  count_etcd_connections
+  local peers to_member to_others
+  peers=$(etcd_connections)
+  to_member=$(connections_to_member "$peers") to_others=$(most_connections_to_another "$peers")
   ! member_is_out && ((to_member >= CONNECTIONS || to_member >= to_others))
 }
 
-# count_etcd_connections: sets two local variables of its caller. to_member is the number of the API server's connections to the member.
-# to_others is the highest such number among the other members.
-count_etcd_connections() {
-  local peers
-  peers=$(ss -Htnp state established 'dport = :2379' | awk '/"kube-apiserver"/ { print $4 }')
-  to_member=$(grep -cxF "$MEMBER_ADDRESS:2379" <<<"$peers") || true
-  to_others=$(awk -v member="$MEMBER_ADDRESS:2379" '
+# etcd_connections: prints `ADDRESS:PORT` for each connection of the API server to etcd.
+etcd_connections() {
+  ss -Htnp state established 'dport = :2379' | awk '/"kube-apiserver"/ { print $4 }'
+}
+
+# connections_to_member CONNECTIONS: prints how many lead to the member.
+connections_to_member() {
+  grep -cxF "$MEMBER_ADDRESS:2379" <<<"$1" || true
+}
+
+# most_connections_to_another CONNECTIONS: prints the highest such number among the other members.
+most_connections_to_another() {
+  awk -v member="$MEMBER_ADDRESS:2379" '
     NF && $1 != member && ++count[$1] > most { most = count[$1] }
-    END { print most + 0 }' <<<"$peers" | as_number)
+    END { print most + 0 }' <<<"$1" | as_number
 }

@@ -1,4 +1,3 @@
-# shellcheck disable=SC2034 # etcdctl.sh uses HEALTHY_MEMBER
 # Initializes an external etcd, once, by starting its first member alone. No other step starts a member alone. To avoid creating a second
 # cluster, this step does nothing if this host is a member already, or if another member answers.
 # Uses etcd/etcd-member.sh (ETCD_INITIALIZING, ETCD_START, configure_member, delete_data, install_certificates, is_our_etcd, last_errors).
@@ -13,11 +12,9 @@
 INITIALIZED=$STATE/etcd-initialized
 
 main() {
-  # This ends the step if the host still runs the user's own etcd, which awaits its takeover.
   refuse_former_etcd
   # ETCD_START has variables for a single start of etcd. If an interrupted run has left the file, etcd would found a new cluster with them.
   rm -f "$ETCD_START"
-  # stored_member_id prints an id if this host has the data of a member of this cluster.
   if contains "$INITIALIZED" "$CLUSTER_ID" || [[ -n $(stored_member_id) && ! -e $ETCD_INITIALIZING ]]; then
     note "already initialized: this host is a member"
     return
@@ -43,7 +40,6 @@ main() {
 # others_answer: succeeds if a member of this stack runs on another host. If anything else listens there, the step ends.
 others_answer() {
   local name address found=no
-  # The loop reads the name and address of each member in MEMBERS but this host.
   while read -r name address; do
     tcp_open "$address" 2380 || tcp_open "$address" 2379 || continue
     wait_until 30 "$name to identify itself" is_our_etcd "$address" ||
@@ -70,9 +66,8 @@ initialize_etcd() {
   stop_external_etcd
   delete_data
   install_certificates
-  configure_member
+  configure_member "$ETCD_VERSION" "$ETCD_ENVIRONMENT" "$ETCD_UNIT"
   note "initializing"
-  # start_once writes these variables to ETCD_START, and starts etcd.
   start_once "ETCD_INITIAL_CLUSTER=$HOST_NAME=https://$ADDRESS:2380
 ETCD_INITIAL_CLUSTER_STATE=new
 ETCD_INITIAL_CLUSTER_TOKEN=kubeadm-ha-$CLUSTER_ID"
@@ -84,20 +79,16 @@ $(last_errors)" "journalctl -u etcd"
 # etcd_is_recorded: succeeds if etcd runs here, and complete_etcd has already written the cluster's id into it.
 etcd_is_recorded() {
   serves "$ADDRESS" || return 1
-  # etcd_record and write_etcd_record talk to the member at the address HEALTHY_MEMBER.
-  HEALTHY_MEMBER=$ADDRESS
-  [[ $(etcd_record cluster) == "$CLUSTER_ID" ]]
+  [[ $(etcd_record "$ADDRESS" cluster) == "$CLUSTER_ID" ]]
 }
 
 # complete_etcd: writes the keys kubeadm-ha/members (still empty) and kubeadm-ha/cluster into the new etcd, and then the host's markers.
 complete_etcd() {
-  HEALTHY_MEMBER=$ADDRESS
-  write_etcd_record members ""
+  write_etcd_record "$ADDRESS" members ""
   # The cluster's id is written last, because it says that everything before it is done.
   flush_to_disk
-  write_etcd_record cluster "$CLUSTER_ID"
-  # ETCD_MEMBER says whose data this host holds: the cluster's id and the member's id.
-  write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $(member_ids "$ADDRESS")"
+  write_etcd_record "$ADDRESS" cluster "$CLUSTER_ID"
+  write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $(member_ids "$ADDRESS" "$ADDRESS")"
   run_logged systemctl enable etcd
   mark_done "$INITIALIZED" "$CLUSTER_ID"
   end_work "$ETCD_INITIALIZING"

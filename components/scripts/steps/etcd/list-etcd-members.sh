@@ -1,17 +1,17 @@
 # Prints what etcd's members say of themselves, for `kubeadm-ha etcd members` (cli/commands/etcd/members.ts). Without quorum etcd does not
 # list its members, but each still reports its status. MEMBERS has a line `NAME ADDRESS` for each host with an etcd member.
-# Uses etcd/etcdctl.sh (etcd_members, etcd_metric, etcdctl_at, find_healthy_member, quota_of, require_etcdctl, serves).
+# Uses etcd/etcdctl.sh (etcd_members, etcd_metric, etcdctl_at, healthy_member, limit_etcdctl, quota_of, require_etcdctl, serves).
 # Uses lib/lib.sh (LOG, WITHOUT_LOCK), lib/records.sh (pick).
 : "${HOST_NAME:?}" "${MEMBERS:?}"
 
-# The step only reads, so it does not take the host's lock. Each request gets 5 s, and find_healthy_member looks among ETCD_HOSTS.
-export WITHOUT_LOCK=yes ETCDCTL_SECONDS=5 ETCD_HOSTS=$MEMBERS
+# The step only reads, so it does not take the host's lock.
+export WITHOUT_LOCK=yes
+limit_etcdctl 5
 
 main() {
-  local listed='' address
+  local asked listed='' address
   require_etcdctl
-  if find_healthy_member; then listed=$(etcd_members 2>>"$LOG") || true; fi
-  # This selects four columns of etcd's list, and prints `member ID NAME PEER-URL IS-LEARNER` for each member.
+  if asked=$(healthy_member "$MEMBERS"); then listed=$(etcd_members "$asked" 2>>"$LOG") || true; fi
   pick etcd 'id name peer learner' <<<"$listed" | sed 's/^/member /'
   # Every address that the stack file or etcd knows is asked, all at the same time.
   for address in $( (pick host address <<<"$MEMBERS" && pick etcd peer <<<"$listed" | sed 's|^https://||; s|[:,].*||') | sort -u); do

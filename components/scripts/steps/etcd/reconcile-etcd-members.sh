@@ -1,23 +1,23 @@
 # Runs after the joins of an external etcd, on one of its hosts. It removes the members that the stack file has dropped, verifies the rest,
 # and prints them. MEMBERS has a line `NAME ADDRESS ID MODE` for each wanted member (the layout `joined-etcd`). MODE is `maintenance` for a
 # host in maintenance, and ID is `-` if such a host has never joined.
-# `pick LAYOUT COLUMNS CONDITION...` prints the named columns of the lines that meet the conditions. The column `line` is the whole line.
-# Uses etcd/etcd-member.sh (refuse_alarms, refuse_unknown_etcd_members, require_majority, write_etcd_record).
-# Uses etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, peer_urls, remove_members_at), lib/commands.sh (repair_advice).
-# Uses lib/lib.sh (LOG, die), lib/members.sh (removed_members), lib/ports.sh (is_silent), lib/records.sh (except, pick).
-# Uses lib/wait.sh (wait_until).
+# Uses etcd/etcd-member.sh (await_healthy_member, die_without_majority, refuse_alarms, refuse_another_etcd, refuse_unknown_etcd_members).
+# Uses etcd/etcd-member.sh (write_etcd_record), etcd/etcdctl.sh (etcd_members, etcd_record, etcdctl_at, peer_urls).
+# Uses etcd/remove-members.sh (remove_members_at), lib/commands.sh (repair_advice), lib/lib.sh (LOG, die), lib/members.sh (removed_members).
+# Uses lib/ports.sh (is_silent), lib/records.sh (except, pick), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${MEMBERS:?}" "${REMOVED:=}"
 
 main() {
-  # require_majority ends the step unless etcd has quorum.
-  require_majority
-  refuse_unknown_etcd_members "$(pick joined-etcd name <<<"$MEMBERS") $REMOVED"
-  refuse_alarms
+  local asked
+  asked=$(await_healthy_member "$MEMBERS") || die_without_majority "$MEMBERS"
+  refuse_another_etcd "$asked"
+  refuse_unknown_etcd_members "$asked" "$(pick joined-etcd name <<<"$MEMBERS") $REMOVED"
+  refuse_alarms "$asked"
   wait_until 120 "every member to be healthy" all_healthy ||
     die "not every etcd member is healthy: $(unhealthy | paste -sd ' ')" \
       "for each of them, $(repair_advice NAME); no member was removed"
-  remove_unwanted_members
-  verify_members
+  remove_unwanted_members "$asked"
+  verify_members "$asked"
   report_etcd_members
 }
 
@@ -52,22 +52,21 @@ report_etcd_members() {
   done < <(pick joined-etcd 'name address id mode' id!=- <<<"$MEMBERS")
 }
 
-# remove_unwanted_members: removes the members that the stack file no longer has. kubeadm-ha keeps a record of its members in etcd, and only
-# removes those. A member that somebody else has added is not in the record, and verify_members reports it.
+# remove_unwanted_members ASKED: removes the members that the stack file no longer has. kubeadm-ha keeps a record of its members in etcd,
+# and only removes those. A member that somebody else has added is not in the record, and verify_members reports it.
 remove_unwanted_members() {
   local recorded removed name address
-  recorded=$(etcd_record members)
-  removed=$(removed_members "$recorded" "$(pick joined-etcd name <<<"$MEMBERS")")
+  recorded=$(etcd_record "$1" members)
+  removed=$(removed_members "$recorded" "$MEMBERS")
   while read -r name address; do
-    # The last argument has the names that stay. It protects a wanted member that has taken over the removed member's address.
-    remove_members_at "$address" "$name" "$(pick joined-etcd name <<<"$MEMBERS")"
+    remove_members_at "$1" "$address" "$name" "$(pick joined-etcd name <<<"$MEMBERS")"
     recorded=$(pick member line name!="$name" <<<"$recorded")
-    write_etcd_record members "$recorded"
+    write_etcd_record "$1" members "$recorded"
   done < <(pick member 'name address' <<<"$removed")
 }
 
-# verify_members: ends the step unless etcd has exactly the wanted members. Hosts in maintenance are not compared, because etcd may have
-# been restored without such a host, or the host's join may have been interrupted.
+# verify_members ASKED: ends the step unless etcd has exactly the wanted members. Hosts in maintenance are not compared, because etcd may
+# have been restored without such a host, or the host's join may have been interrupted.
 verify_members() {
   local id name address wanted away there
   # `wanted` has the lines that etcd_members should print, with the columns id, status, name, peer URL, client URL, and "is a learner".
@@ -76,7 +75,7 @@ verify_members() {
   done | sort)
   # `away` has the peer URLs of the hosts in maintenance. `there` has etcd's actual members, except those with one of these URLs.
   away=$(pick joined-etcd address mode=maintenance <<<"$MEMBERS" | peer_urls)
-  there=$(etcd_members | except etcd peer "$away" | sort)
+  there=$(etcd_members "$1" | except etcd peer "$away" | sort)
   [[ $wanted == "$there" ]] || die "etcd's members are not those of the stack file:
 $(diff <(printf '%s\n' "$wanted") <(printf '%s\n' "$there") | sed -n 's/^< /    wanted: /p; s/^> /    found:  /p')" \
     "for a member that is missing or differs, $(repair_advice NAME), or set \`maintenance: true\` if its host is down;\

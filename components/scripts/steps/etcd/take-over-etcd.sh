@@ -1,42 +1,39 @@
-# shellcheck disable=SC2034 # etcdctl.sh uses ETCD_HOSTS
 # Takes the place of init-etcd when a running external etcd is adopted. It takes a snapshot, and writes our record into etcd: the keys
 # kubeadm-ha/cluster, with the cluster id, and kubeadm-ha/members, which check-etcd-members fills later. It never starts or stops a member;
 # join-etcd takes each member over. MEMBERS has a line `NAME ADDRESS` for each wanted member.
-# Uses etcd/etcd-member.sh (die_without_majority, refuse_alarms, refuse_another_etcd, stored_member_id, write_etcd_record).
-# Uses etcd/etcdctl.sh (etcd_members, etcd_record, find_healthy_member, peer_urls), etcd/snapshots.sh (snapshot_before_takeover).
-# Uses host/adoptee.sh (is_former_id), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die, note), lib/records.sh (except, pick).
-# Uses lib/wait.sh (wait_until).
+# Uses etcd/etcd-member.sh (await_healthy_member, die_without_majority, refuse_alarms, refuse_another_etcd, stored_member_id).
+# Uses etcd/etcd-member.sh (write_etcd_record), etcd/etcdctl.sh (etcd_members, etcd_record, peer_urls).
+# Uses etcd/snapshots.sh (snapshot_before_takeover), host/adoptee.sh (is_former_id), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die, note).
+# Uses lib/records.sh (except, pick).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${MEMBERS:?}"
 
 main() {
-  local id
+  local asked id
   if [[ -n $(stored_member_id) ]]; then
     note "already taken over: this host is a member"
     return
   fi
-  ETCD_HOSTS=$MEMBERS
-  wait_until 90 "etcd's quorum" find_healthy_member || die_without_majority
-  id=$(etcd_record cluster)
+  asked=$(await_healthy_member "$MEMBERS") || die_without_majority "$MEMBERS"
+  id=$(etcd_record "$asked" cluster)
   # is_former_id recognizes the record of kubeadm-ha 0.1.0. That record identifies machines in another way, and so is replaced.
   if [[ -n $id ]] && ! is_former_id "$id"; then
-    refuse_another_etcd
+    refuse_another_etcd "$asked"
     note "already taken over: etcd has the record"
     return
   fi
-  refuse_alarms
-  refuse_other_members
-  snapshot_before_takeover
-  write_etcd_record members ""
+  refuse_alarms "$asked"
+  refuse_other_members "$asked"
+  snapshot_before_takeover "$asked"
+  write_etcd_record "$asked" members ""
   # The cluster's id is written last, because it says that everything before it is done.
-  write_etcd_record cluster "$CLUSTER_ID"
+  write_etcd_record "$asked" cluster "$CLUSTER_ID"
   note "taken over"
 }
 
-# refuse_other_members: ends the step if etcd has a learner, which later steps would remove, or a member that the stack file lacks.
+# refuse_other_members ASKED: ends the step if etcd has a learner, which later steps would remove, or a member that the stack file lacks.
 refuse_other_members() {
   local members others
-  members=$(etcd_members)
-  # This selects the peer URLs of the members whose address is not in MEMBERS (`except`), and of the learners (`pick`).
+  members=$(etcd_members "$1")
   others=$({
     except etcd peer "$(pick host address <<<"$MEMBERS" | peer_urls)" <<<"$members"
     pick etcd line learner=true <<<"$members"

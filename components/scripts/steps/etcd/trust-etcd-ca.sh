@@ -1,4 +1,4 @@
-# shellcheck disable=SC2034 # etcdctl.sh and static-pods.sh use what seems unused here
+# shellcheck disable=SC2034 # static-pod-rollback.sh uses what seems unused here
 # Sets the CAs that a host trusts while an external etcd gets a new CA (components/resources/etcd/caReplacement.ts). That takes three rounds
 # over the etcd hosts and the control plane nodes, one host at a time:
 # 1. This step, with FORMER=keep, makes the host trust the new CA, ETCD_CA_CERTIFICATE, beside its previous CAs.
@@ -8,9 +8,10 @@
 # Uses api/cluster-record.sh (other_control_planes), api/kube.sh (require_api_server).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (end_containers, without_kubelet, works), etcd/etcd-member.sh (install_file, last_errors).
-# Uses etcd/etcdctl.sh (can_restart, has_data, member_ids, release_member, serves), lib/certificates.sh (REPLACED_ETCD_CAS).
-# Uses lib/commands.sh (RUN_AGAIN, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work).
-# Uses lib/lib.sh (PKI, STATE, die, note), lib/paths.sh (ETCD_PKI), lib/records.sh (except), lib/wait.sh (wait_until).
+# Uses etcd/etcdctl.sh (has_data, member_ids, serves), etcd/quorum.sh (can_restart, serving_in, voters_in).
+# Uses etcd/release-member.sh (release_member), lib/certificates.sh (REPLACED_ETCD_CAS), lib/commands.sh (RUN_AGAIN, run_logged).
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (PKI, STATE, die, note), lib/paths.sh (ETCD_PKI).
+# Uses lib/records.sh (except), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${ETCD_CA_CERTIFICATE:?}" "${FORMER:?}" "${GONE?}"
 
 # etcd and the API server only read their CAs when they start. This file says that they have not read the current ones.
@@ -48,7 +49,6 @@ main() {
 trust() {
   if [[ $ROLE == etcd || $FORMER != drop ]]; then write_if_changed "$RESTART_NEEDED" 0600 "$FORMER"; fi
   write_if_changed "$PKI/etcd/ca.crt" 0600 "$2"
-  # install_file copies ca.crt from PKI to FILE, with the owner etcd.
   if [[ $ROLE == etcd ]]; then install_file ca.crt etcd; else write_if_changed "$1" 0600 "$2"; fi
 }
 
@@ -62,10 +62,7 @@ restart_member() {
     run_logged systemctl restart --no-block etcd
     return
   fi
-  # The functions of etcdctl.sh ask the member at this address.
-  HEALTHY_MEMBER=$ADDRESS
-  # This waits until may_restart_despite_gone succeeds, and then lets another member lead.
-  release_member may_restart_despite_gone
+  release_member "$ADDRESS" '' may_restart_despite_gone
   note "restarting etcd, to $FORMER its previous CA"
   former=$(systemctl show -p InvocationID --value etcd)
   run_logged systemctl restart --no-block etcd
@@ -73,15 +70,15 @@ restart_member() {
 $(last_errors)" "journalctl -u etcd, then $RUN_AGAIN; the next members were not changed"
 }
 
-# may_restart_despite_gone ID: succeeds if etcd can do without this member, or if all other voters serve except those in GONE. The second
-# case accepts a short outage, because a lost member can only be replaced once etcd has the new CA. can_restart sets VOTERS to the number
-# of voters, and LEFT to the number of other voters that serve.
+# may_restart_despite_gone POLL: succeeds if etcd can do without this member, or if all other voters serve except those in GONE. The second
+# case accepts a short outage, because a lost member can only be replaced once etcd has the new CA.
 may_restart_despite_gone() {
-  local lost
+  local voters lost
   if can_restart "$1"; then return; fi
+  voters=$(voters_in "$1")
   # shellcheck disable=SC2086 # a list of addresses
-  lost=$(member_ids $GONE | wc -l)
-  ((VOTERS > 0 && LEFT + lost == VOTERS - 1))
+  lost=$(member_ids "$ADDRESS" $GONE | wc -l)
+  ((voters > 0 && $(serving_in "$1") + lost == voters - 1))
 }
 
 # serves_anew PREVIOUS-INVOCATION: succeeds if systemd has started etcd again since that invocation, and etcd serves.

@@ -10,11 +10,12 @@
 # - DRAIN_SECONDS limits the drain. SERVED_PORTS are the ports that are closed after the drain, so that their clients use other nodes.
 # Uses api/cluster-record.sh (other_control_planes), api/kube.sh (require_api_server).
 # Uses control-plane/existing-members.sh (require_existing_majority), control-plane/static-pods.sh (end_containers).
-# Uses control-plane/user-pods.sh (end_all_user_pods), etcd/etcdctl.sh (find_healthy_member, release_member).
-# Uses host/maintenance.sh (IN_MAINTENANCE, REBOOTING, RUN_MAINTENANCE_AGAIN, report_if_rebooting).
+# Uses control-plane/user-pods.sh (end_all_user_pods), etcd/etcdctl.sh (healthy_member), etcd/quorum.sh (has_quorum).
+# Uses etcd/release-member.sh (release_member), host/maintenance.sh (IN_MAINTENANCE, REBOOTING, RUN_MAINTENANCE_AGAIN, report_if_rebooting).
 # Uses host/service-updates.sh (find_held_updates, find_outdated_services, restart_one_by_one), lib/commands.sh (RUN_AGAIN, run_logged).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (at_end, die), lib/ports.sh (tcp_open).
-# Uses lib/wait.sh (wait_until), os/debian-updates.sh (finish_interrupted_updates, install_updates, install_updates_of, reboot_needed).
+# Uses lib/wait-and-print.sh (wait_and_print), lib/wait.sh (wait_until).
+# Uses os/debian-updates.sh (finish_interrupted_updates, install_updates, install_updates_of, reboot_needed).
 # Uses turns/drain.sh (drain_this_node), turns/served-ports.sh (close_served_ports).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${PACKAGES:?}" "${REBOOT:?}" "${DRAIN_SECONDS:?}" "${MEMBERS?}" "${VIRTUAL_IP?}"
 : "${PORT:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}" "${SERVED_PORTS:=}"
@@ -64,7 +65,7 @@ restart_outdated_services() {
 # require_host_dispensable: ends the step unless the API and etcd keep working without this host. It accepts a cluster that is too small
 # for that, such as one with a single control plane node, because `kubeadm-ha maintenance` has warned the user of the outage.
 require_host_dispensable() {
-  local others
+  local others asked
   if [[ $ROLE == control-plane ]]; then
     others=$(other_control_planes)
     [[ -z $others ]] || require_api_server "$others"
@@ -74,12 +75,9 @@ require_host_dispensable() {
   fi
   # With one or two members, etcd has no quorum without this host in any case.
   (($(awk NF <<<"$MEMBERS" | wc -l) > 2)) || return 0
-  # The functions of etcdctl.sh look for members in ETCD_HOSTS. release_member makes it safe to stop this host's member: it waits until
-  # the others have quorum, and hands the leadership to one of them.
-  ETCD_HOSTS=$MEMBERS
-  wait_until 120 "another etcd member" find_healthy_member "$ADDRESS" ||
+  asked=$(wait_and_print 120 "another etcd member" healthy_member "$MEMBERS" "$ADDRESS") ||
     die "no other etcd member serves" "bring the others back, then $RUN_AGAIN; nothing was restarted"
-  release_member
+  release_member "$asked" "$MEMBERS" has_quorum
 }
 
 release_virtual_ip() {

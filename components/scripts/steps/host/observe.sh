@@ -15,8 +15,9 @@
 # Uses cluster/readings.sh (read_system_pods, read_unapproved, read_unavailable_apis, read_volume_moves, read_waiting_pods).
 # Uses containerd/containerd-version.sh (CONTAINERD_TOML), containerd/drop-ins.sh (drop_in_problem).
 # Uses control-plane/certificate-dates.sh (stale_components), control-plane/running-pods.sh (second_manifests).
-# Uses etcd/etcd-disk.sh (read_etcd_disk), etcd/etcdctl.sh (etcdctl_at, host_of), etcd/snapshots.sh (backup_records, newest_record).
-# Uses etcd/voters.sh (lost_voters), guard/guards.sh (stopped_guards, taken_out), host/firewall.sh (firewall_is_missing).
+# Uses etcd/etcd-disk.sh (read_etcd_disk), etcd/etcdctl.sh (etcdctl_at, host_of, limit_etcdctl).
+# Uses etcd/snapshots.sh (backup_records, newest_record), etcd/voters.sh (lost_voters), guard/guards.sh (stopped_guards, taken_out).
+# Uses host/firewall.sh (firewall_is_missing).
 # Uses host/host-readings.sh (keepalived_in_fault, lacks_vrrp_socket, read_certificate_dates, read_disks, read_stood_down, read_time).
 # Uses host/host-readings.sh (read_volume_directories), host/local-volumes.sh (read_largest_volumes, read_volume_disk).
 # Uses host/maintenance.sh (IN_MAINTENANCE, is_step_running, json_list), host/service-updates.sh (outdated_services).
@@ -27,8 +28,9 @@
 : "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${DEFAULT_CERTIFICATE:=}" "${ETCD_ENDPOINTS:=}" "${VOLUMES_DIRECTORY:=}"
 READ_SECONDS=${READ_SECONDS:-2}
 
-# The step changes nothing, so it does not take the host's lock. API_SECONDS and ETCDCTL_SECONDS are the shared functions' time limits.
-export WITHOUT_LOCK=yes API_SECONDS=$READ_SECONDS ETCDCTL_SECONDS=$READ_SECONDS
+# The step changes nothing, so it does not take the host's lock. API_SECONDS is the time limit of requests to the API.
+export WITHOUT_LOCK=yes API_SECONDS=$READ_SECONDS
+limit_etcdctl "$READ_SECONDS"
 
 main() {
   if [[ $PARTS == waiting ]]; then

@@ -4,16 +4,17 @@
 # - which nodes serve the forwarded ports, and which servers the guards have taken out of service;
 # - on a control plane node, the state of the cluster's own pods, and whether the nodes take pods and can be reached.
 # Uses cluster/pod-paths.sh (read_pod_paths), cluster/readings.sh (read_nodes, read_system_pods, read_waiting_pods).
-# Uses etcd/snapshots.sh (backup_records, newest_record), guard/guards.sh (stopped_guards, taken_out).
+# Uses etcd/etcdctl.sh (limit_etcdctl), etcd/snapshots.sh (backup_records, newest_record), guard/guards.sh (stopped_guards, taken_out).
 # Uses host/firewall.sh (FIREWALL_RULES, firewall_is_missing), host/host-readings.sh (certificate_dates, first_authority, first_expiry).
 # Uses host/monitoring.sh (OWN_METRICS), host/service-updates.sh (outdated_services), lib/files.sh (write_if_changed).
 # Uses lib/lib.sh (LIBRARY, LOG, STATE, WITHOUT_LOCK, owner), load-balancer/forwarded-ports.sh (port_metrics).
 # Uses os/debian-updates.sh (exempted_updates, reboot_needed).
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
-# The step does not take the host's lock, so that metrics are also written while another step runs. ETCDCTL_SECONDS and READ_SECONDS are the
-# time limits for requests to etcd and to the API.
-export WITHOUT_LOCK=yes ETCDCTL_SECONDS=5 READ_SECONDS=5
+# The step does not take the host's lock, so that metrics are also written while another step runs. READ_SECONDS is the time limit of
+# requests to the API.
+export WITHOUT_LOCK=yes READ_SECONDS=5
+limit_etcdctl 5
 
 main() {
   # The host's exporter serves the files in the directory OWN_METRICS.

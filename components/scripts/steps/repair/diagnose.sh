@@ -6,19 +6,21 @@
 # A log only counts as proof of damage if the part has crashed, because a slow etcd also logs words such as `data_corruption`.
 # WAIT_SECONDS is the time that the parts get to start. MEMBERS lists the hosts with an etcd member, and is empty if this host has none.
 # NOW is the time on the user's machine, for examine_clock. With CLUSTER_ID, examine_machine checks that the host is the stack's.
-# Uses host/maintenance.sh (IN_MAINTENANCE), lib/lib.sh (WITHOUT_LOCK), lib/wait.sh (wait_until), repair/binaries.sh (examine_binaries).
+# Uses etcd/etcdctl.sh (limit_etcdctl), host/maintenance.sh (IN_MAINTENANCE), lib/lib.sh (WITHOUT_LOCK).
+# Uses lib/wait-and-print.sh (wait_and_print), repair/binaries.sh (examine_binaries).
 # Uses repair/diagnose-control-plane.sh (examine_certificates, examine_static_pods).
 # Uses repair/diagnose-etcd.sh (examine_etcd, examine_member_certificates).
 # Uses repair/diagnose-host.sh (REPAIR, examine_clock, examine_disks, examine_load_balancer, examine_machine, examine_standing).
 # Uses repair/diagnose-node.sh (examine_containerd, examine_kubelet, examine_node, report_empty_dirs), repair/findings.sh (report_cause).
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${NOW:?}" "${CLUSTER_ID:=}" "${WAIT_SECONDS:=}"
 
-# The step does not take the host's lock, and each request to etcd gets 3 s. ETCD_TOPOLOGY is `stacked` if this host has an etcd member.
-export WITHOUT_LOCK=yes ETCDCTL_SECONDS=3 ETCD_TOPOLOGY=${MEMBERS:+stacked}
+# The step does not take the host's lock. ETCD_TOPOLOGY is `stacked` if this host has an etcd member.
+export WITHOUT_LOCK=yes ETCD_TOPOLOGY=${MEMBERS:+stacked}
+limit_etcdctl 3
 
 main() {
   local found
-  wait_until "${WAIT_SECONDS:-0}" "the host's parts" has_settled || true
+  found=$(wait_and_print "${WAIT_SECONDS:-0}" "the host's parts" has_settled) || true
   [[ -z $found ]] || printf '%s\n' "$found"
   # The file REPAIR names the remedies of a repair that was interrupted.
   [[ ! -f $REPAIR ]] || printf 'unfinished\t%s\n' "$(xargs <"$REPAIR")"
@@ -27,10 +29,12 @@ main() {
   if [[ -n $found && $ROLE == @(control-plane|worker) ]]; then report_empty_dirs; fi
 }
 
-# has_settled: diagnoses the host, and stores the findings in main's variable `found`. It succeeds if there are none, or if waiting would
-# not change them. Otherwise it fails, after a pause if WAIT_SECONDS allows another try.
+# has_settled: diagnoses the host, and prints the findings. It succeeds if there are none, or if waiting would not change them. Otherwise it
+# fails, after a pause if WAIT_SECONDS allows another try.
 has_settled() {
+  local found
   found=$(diagnose) || true
+  echo "$found"
   if [[ -z $found ]] || is_lasting "$found"; then return 0; fi
   [[ -z $WAIT_SECONDS ]] || sleep 2
   return 1
@@ -45,7 +49,7 @@ is_lasting() {
 
 diagnose() {
   local found
-  examine_disks && examine_machine && examine_binaries && examine_standing || return
+  examine_disks "$MEMBERS" && examine_machine && examine_binaries && examine_standing "$MEMBERS" || return
   # The load balancer and the services do not depend on each other, so each may have a finding.
   found=$(
     examine_load_balancer
@@ -64,10 +68,10 @@ diagnose() {
 examine_services() {
   case $ROLE in
     worker) examine_containerd && examine_kubelet && examine_node ;;
-    etcd) examine_member_certificates && examine_etcd ;;
+    etcd) examine_member_certificates && examine_etcd "$MEMBERS" ;;
     control-plane)
       examine_containerd && examine_kubelet && examine_certificates || return
-      [[ -z $MEMBERS ]] || examine_etcd || return
+      [[ -z $MEMBERS ]] || examine_etcd "$MEMBERS" || return
       examine_static_pods && examine_node
       ;;
   esac

@@ -2,7 +2,7 @@
 # those that no step of `pulumi up` can apply. REMEDIES lists them in their order:
 # - `restart:NAME` restarts a service or a static pod.
 # - `end` ends the repair, and prints a line `aside DIRECTORY` for the damaged files that were moved away instead of being deleted.
-# - Each other remedy NAME has a function repair_NAME in the directory above. The remedies `containerd` and `etcd` also have a safety check,
+# - Each other remedy NAME has a function repair_NAME in scripts/repair/. The remedies `containerd` and `etcd` also have a safety check,
 #   guard_NAME. With ONLY_CHECK, only those checks run.
 # Each remedy checks its conditions again, because the user may have taken long to confirm the repair.
 # MEMBERS lists the hosts with an etcd member, and is empty if this host has none. JOIN_KUBECONFIG, JOIN_CONFIG, PATCHES and KUBEADM_CONFIG
@@ -27,8 +27,8 @@ main() {
   local remedy
   for remedy in $REMEDIES; do
     case $remedy in
-      containerd) guard_containerd ;;
-      etcd) guard_etcd ;;
+      containerd) guard_containerd "$MEMBERS" ;;
+      etcd) guard_etcd "$MEMBERS" ;;
     esac
   done
   [[ -z $ONLY_CHECK ]] || return 0
@@ -60,13 +60,13 @@ apply_remedy() {
   others=$(grep -vxF "$1" "$REPAIR") || true
   write_if_changed "$REPAIR" 0600 "${others:+$others$'\n'}$1"
   case $1 in
-    binaries) repair_binaries ;;
-    certificates) repair_certificates ;;
+    binaries) repair_binaries "$KUBERNETES_REPOSITORY" ;;
+    certificates) repair_certificates "$KUBEADM_CONFIG" ;;
     checkpoints) repair_checkpoints ;;
-    containerd) repair_containerd ;;
-    credential) repair_credential ;;
-    etcd) repair_etcd ;;
-    leadership) repair_leadership ;;
+    containerd) repair_containerd "$MEMBERS" ;;
+    credential) repair_credential "$KUBEADM_CONFIG" "$PATCHES" ;;
+    etcd) repair_etcd "$MEMBERS" ;;
+    leadership) repair_leadership "$MEMBERS" ;;
     pod-network) repair_pod_network ;;
     registration) repair_registration ;;
     *) die "there is no remedy $1" ;;

@@ -11,10 +11,9 @@
 # `among LAYOUT COLUMN WORDS` keeps the lines that have one of the words in that column, and `except` drops them.
 # Uses api/kube.sh (api_answers, kube), api/nodes.sh (node_states, node_versions, nodes_down), api/test-objects.sh (refusal_in).
 # Uses control-plane/serving-approval.sh (approve_waiting_requests, warn_of_objections).
-# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, peer_urls), etcd/stacked-etcd.sh (find_stacked_etcd).
-# Uses lib/commands.sh (RUN_AGAIN, cannot_check, repair_advice, run_logged), lib/fault.sh (FAULT).
-# Uses lib/lib.sh (LOG, as_number, die, not_checked, warn), lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (wait_until).
-# Uses network/cilium.sh (cilium_operator_runs, wait_for_cilium), network/pod-networks.sh (network_daemons).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, peer_urls), lib/commands.sh (RUN_AGAIN, cannot_check, repair_advice, run_logged).
+# Uses lib/fault.sh (FAULT), lib/lib.sh (LOG, as_number, die, not_checked, warn), lib/records.sh (among, except, index_by_name, pick).
+# Uses lib/wait.sh (wait_until), network/cilium.sh (cilium_operator_runs, wait_for_cilium), network/pod-networks.sh (network_daemons).
 # Uses smoke-test/cluster-smoke-test.sh (FIX, all_pass_now, kube_at_tested_server, require_cluster_works, require_endpoint).
 # Uses smoke-test/cluster-smoke-test.sh (through_api_server), smoke-test/ipv6-smoke-test.sh (verify_ipv6_nodes).
 # Uses smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests, check_kubelets_answer, kubelet_answers).
