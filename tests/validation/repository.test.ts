@@ -40,7 +40,8 @@ function send(id: string, day: number, { withId = true } = {}): void {
   expect(asCluster(id, `snapshot ${name}; ${command}`)).toMatchObject({ code: 0, stderr: "" });
 }
 
-const fetch = (from: string): string => `read_copies_for ${from}; get_snapshot ${from} "$(chosen_snapshot ${from})" /tmp/got; sed -n 2p /tmp/got`;
+const fetch = (from: string): string =>
+  `read_copies_for ${from}; get_snapshot ${from} "$(chosen_snapshot ${from})" /tmp/got; sed -n 2p /tmp/got`;
 
 it("a copy without a cluster's id is `latest` only for the cluster whose data it has", () => {
   send("aaaa", 1, { withId: false });

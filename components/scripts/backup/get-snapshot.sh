@@ -55,7 +55,7 @@ fetch_snapshot() {
   local size id whose
   has_repository || die "there is no snapshot $1 on this host; nothing was changed" \
     "\`kubeadm-ha backup list\` shows which host has it: set restore.host"
-  # This selects the size, restic's id and the owner of the newest copy with that name.
+  # Of several copies with that name, the last one counts.
   read -r size id whose <<<"$(pick_copies 'bytes id owner' name="$1" | tail -n 1)"
   [[ -n $size ]] || die "there is no snapshot $1 on this host, and none of this cluster in the repository; nothing was changed" \
     "\`kubeadm-ha backup list\` shows all snapshots"

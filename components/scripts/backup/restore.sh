@@ -144,7 +144,8 @@ copy_data() {
 # ever had, even in lost data. We use the time in microseconds, which grows faster than etcd writes, and is exact in JSON until 2255.
 unpack_snapshot() {
   local old known new options=()
-  old=${5:-$(snapshot_revision "$1" | as_number)} ||
+  old=$(as_number "${5:-}")
+  [[ -n $old ]] || old=$(snapshot_revision "$1" | as_number) ||
     die "the data to restore are damaged: $(tail -n 1 "$LOG" | cut -c 1-300)" "$OTHER_SNAPSHOT_ADVICE"
   known=$(highest_revision "$old" | as_number)
   # sed turns nanoseconds into microseconds, because the `date` of older uutils (the Rust coreutils) does not know the format %6N.

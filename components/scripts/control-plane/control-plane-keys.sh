@@ -43,7 +43,6 @@ install_keys() {
     # The restart is noted before the key changes, so that an interruption cannot lose it.
     readers_of "$copy" >>"$NEW_KEYS"
     sync -d "$NEW_KEYS"
-    # write_file returns 1 if the file already had this text.
     without_baseline write_file "$copy" "$(mode_of_copy "$copy")" <"$original" || true
   done < <(key_copies)
 }

@@ -1,5 +1,5 @@
 # The part of a move to a new API endpoint that only a control plane node can do. It changes the `server` in the kubeconfigs of the node's
-# components, and in the kubeconfigs that the cluster's ConfigMaps contain. ENDPOINT is the new `host:port`, and ADDRESS is this node's IP.
+# components, and in the kubeconfigs that the cluster's ConfigMaps contain. ENDPOINT is the new `host:port`.
 # Uses api/kube.sh (kube), control-plane/failover-server.sh (CHOSEN_SERVER_FILE, record_server, uses_server).
 # Uses control-plane/static-pods.sh (end_containers), lib/commands.sh (run_logged), lib/files.sh (contains), lib/lib.sh (note).
 # Uses node/servers.sh (MOVING_FILE, move_component, server_in, set_server).

@@ -56,7 +56,7 @@ check_serving_request() {
     print_objection "it is not a single request in PEM" || return 1
   [[ $(openssl req -noout -subject -nameopt RFC2253 <<<"$pem" 2>>"$LOG") == "subject=CN=system:node:$node,O=system:nodes" ]] ||
     print_objection "its subject is not O=system:nodes, CN=system:node:$node" || return 1
-  # `pick` prints the column `ipv6` of this node's line in MEMBERS. Without dual stack the column is empty.
+  # Without dual stack, the column `ipv6` is empty.
   ipv6=$(pick member ipv6 name="$node" <<<"$2")
   requests_only_these_names "$node" "$address" "$ipv6" "$pem" ||
     print_objection "it asks for $(requested_names "$pem"), and the stack has only $node and $address${ipv6:+ and $ipv6} for this node"

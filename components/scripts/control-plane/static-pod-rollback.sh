@@ -15,7 +15,6 @@ save_former_manifests() {
   [[ -d $FORMER_MANIFESTS/files ]] || run_logged cp -a "$USED_FILES" "$FORMER_MANIFESTS/files"
   for name; do
     if [[ -f $MANIFESTS/$name.yaml && ! -f $FORMER_MANIFESTS/$name.yaml ]]; then
-      # write_file returns 1 if the file already had this text, which is no error.
       write_file "$FORMER_MANIFESTS/$name.yaml" 0600 <"$MANIFESTS/$name.yaml" || true
     fi
   done

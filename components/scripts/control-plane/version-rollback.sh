@@ -88,7 +88,6 @@ replace_control_plane() {
   local name running=()
   for name in $(static_pods); do
     if [[ -f $STOPPED_MANIFESTS/$name.yaml ]]; then
-      # write_file fails if the text is unchanged, which is no error.
       write_file "$STOPPED_MANIFESTS/$name.yaml" 0600 <"$RENDERED/$name.yaml" || true
     elif [[ $name == etcd ]]; then
       # If etcd is not stopped here, this is the member that gets the snapshot. It keeps its manifest.

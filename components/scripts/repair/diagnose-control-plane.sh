@@ -1,6 +1,4 @@
-# The part of the step diagnose that examines a control plane node's certificates and static pods. Each function examine_* succeeds silently
-# if it finds no fault. Otherwise it calls `report_cause PART CODE TEXT [ERROR]`, which prints the cause and returns 1, so that the
-# diagnosis stops there. cli/shared/health/diagnosis.ts explains the codes, such as `down`.
+# The part of the step diagnose that examines a control plane node's certificates and static pods.
 # Uses api/kube.sh (embedded), control-plane/running-pods.sh (second_manifests), control-plane/static-pods.sh (running_containers, works).
 # Uses lib/baseline.sh (diff_from), lib/lib.sh (LOG), lib/paths.sh (KUBEADM_PKI, MANIFESTS, STOPPED_MANIFESTS).
 # Uses node/node-baseline.sh (BASELINE_COPIES), repair/diagnose-node.sh (DAMAGED_IMAGE, certificate_problem).

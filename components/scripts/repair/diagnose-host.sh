@@ -14,7 +14,7 @@ REPAIR=$STATE/repair
 examine_machine() {
   local owner
   owner=$(owner)
-  # `owner` is `CLUSTER NAME ROLE` from the host's marker. Without CLUSTER_ID, any cluster matches.
+  # Without CLUSTER_ID, any cluster matches.
   [[ $owner == ${CLUSTER_ID:-*}" $HOST_NAME $ROLE" ]] ||
     report_cause host other-machine "this machine is not the one that the stack has prepared: $MARKER ${owner:+names }${owner:-is missing}" ||
     return

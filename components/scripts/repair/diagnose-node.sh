@@ -1,7 +1,4 @@
-# The part of the step diagnose that examines what every node has: containerd, the kubelet, and the Node in the cluster. Each function
-# examine_* succeeds silently, or reports a fault with `report_cause PART CODE TEXT [ERROR]` and fails. report_cause prints one line, and
-# always returns 1, so `report_cause … || return` ends the function. service_finding does the same for a service that does not work.
-# service_state prints `runs`, `stopped` or `fails`.
+# The part of the step diagnose that examines what every node has: containerd, the kubelet, and the Node in the cluster.
 # Uses containerd/containerd-service.sh (containerd_root), containerd/containerd.sh (has_cri), lib/dates.sh (epoch_seconds).
 # Uses lib/lib.sh (LOG), lib/paths.sh (KUBEADM_PKI, KUBELET_CERTIFICATE, KUBELET_CONF, KUBELET_CONFIG_FILE).
 # Uses node/kubelet.sh (KUBEADM_FLAGS_FILE), node/node-baseline.sh (BASELINE_COPIES).

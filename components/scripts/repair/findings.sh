@@ -1,5 +1,6 @@
 # Helpers with which the step `diagnose` reports a failing part of a host, such as containerd or etcd. Each report quotes the last error
 # from the part's own log, which helps the user even if none of our checks knows the cause.
+# A function examine_* succeeds silently, or reports a fault and fails. So `a && b` and `… || return` stop at the first fault.
 # Uses lib/lib.sh (LOG, as_number, print_text).
 
 # report_cause PART CODE TEXT [ERROR]: prints its arguments as one line, separated by tabs. It always returns 1, so that the caller stops

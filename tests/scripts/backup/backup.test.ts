@@ -423,7 +423,9 @@ describe("the snapshot from before a minor upgrade", () => {
     expect(snapshots()).not.toContain(name);
     expect(kept()).toEqual(["11 before 1.34"]);
     expect(
-      machine.bash(`STEP=test; get_snapshot ${name} ${name} /tmp/fetched; intact_revision ${name} /tmp/fetched`).stdout,
+      machine.bash(
+        `STEP=test; get_snapshot ${name} ${name} /tmp/fetched; intact_revision ${name} /tmp/fetched`,
+      ).stdout,
     ).toBe("11\n");
   });
 

@@ -235,7 +235,7 @@ it.each([
     const host = new Sandbox();
     host.write("/var/lib/kubeadm-ha/stopped-manifests/etcd.yaml", `    image: x/etcd:${tag}\n`);
     host.write("/.usr-local/lib/kubeadm-ha/etcd", "#!/bin/sh\necho etcd Version: 3.6.11", 0o755);
-    const { stdout } = host.bash('unpack_from_image() { :; }; run_with_own_etcd echo');
+    const { stdout } = host.bash("unpack_from_image() { :; }; run_with_own_etcd echo");
     host.remove();
     expect(stdout).toBe(`${program}\n`);
   },

@@ -7,8 +7,8 @@
 : "${HOST_NAME:?}" "${RESTORE:?}" "${MEMBERS:?}"
 
 main() {
-  # Nothing is left to do if this host has done its part, or if etcd already has the restored data. The second test is
-  # for a machine that was replaced after the restore.
+  # Nothing is left to do if this host has done its part, or if etcd already has the restored data. The second test is for a machine that
+  # was replaced after the restore.
   if took_part "$RESTORE" || is_restored "$RESTORE" "$MEMBERS"; then return; fi
   [[ ! -e $ETCD_DATA/member ]] || note "stopping etcd: its data are restored on another host"
   require_space_for_old_data

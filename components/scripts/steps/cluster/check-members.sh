@@ -118,7 +118,6 @@ refuse_changed_ipv6() {
   local name address node
   local -A recorded_ipv6=()
   index_by_name recorded_ipv6 member ipv6 "$(among member name "$(staying_members "$1" "$2")" <<<"$1")"
-  # The loop reads the wanted members that have an IPv6 address (`ipv6!=` means that this column is not empty).
   while read -r name address; do
     [[ ${recorded_ipv6[$name]:-$address} != "$address" ]] || continue
     node=$(kube get node "$name" --ignore-not-found -o name)
@@ -215,8 +214,8 @@ record_members() {
   [[ $members == "$1" ]] || write_cluster_record members "$members"
 }
 
-# confirm_members RECORD: updates the list of unconfirmed members, which are only known from a restored snapshot. A member
-# leaves the list once this step has seen its machine's identity. A host in maintenance has the identity `-`, and stays on the list.
+# confirm_members RECORD: updates the list of unconfirmed members, which are only known from a restored snapshot. A member leaves the list
+# once this step has seen its machine's identity. A host in maintenance has the identity `-`, and stays on the list.
 confirm_members() {
   local before left
   before=$(unconfirmed_members)

@@ -9,7 +9,6 @@
 
 # The step changes nothing, so it need not wait for the host's lock.
 export WITHOUT_LOCK=yes
-# `kube`, our wrapper of kubectl, logs in with this kubeconfig.
 # shellcheck disable=SC2034 # kube reads it.
 ADMIN_CONF=$STATE/admin.conf
 # Kubernetes creates these objects for itself, and the previous version does without them.

@@ -41,7 +41,7 @@ main() {
 # kubeadm's, so other keys would break the cluster.
 refuse_other_keys() {
   local ours used key
-  # key_copies prints each key's path in our directory and in kubeadm's. Only the CAs' keys and the service accounts' key are compared.
+  # Only the CAs' keys and the service accounts' key are compared.
   while read -r ours used; do
     [[ $used =~ (ca|sa)\.key$ ]] || continue
     key=$(openssl pkey -pubout -in "$ours") || cannot_check "whether the stack has the cluster's keys" "see why openssl cannot read $ours"

@@ -9,7 +9,6 @@
 # Uses lib/lib.sh (AFTER_FAILURE, die, note), lib/paths.sh (MANIFESTS), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ETCD_TOPOLOGY:?}"
 
-# If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=uncordon_unless_half_changed
 

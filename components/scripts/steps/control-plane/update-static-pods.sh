@@ -9,7 +9,7 @@
 # Uses lib/paths.sh (STOPPED_MANIFESTS), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${PODS?}"
 
-# If the step fails, `die` calls this function. An earlier step may have cordoned the node, and after a failure no later step uncordons it.
+# An earlier step may have cordoned the node, and after a failure no later step uncordons it.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=uncordon_unless_half_changed
 

@@ -7,8 +7,8 @@
 : "${SHA256_AMD64?}" "${SHA256_ARM64?}"
 
 main() {
-  # An adoptee's own etcd service is recorded first, because prepare_base marks the host as ours, and it is then
-  # no adoptee any more. A host that kubeadm-ha 0.1.0 has set up (the "first format") is adopted too, but already runs our service.
+  # An adoptee's own etcd service is recorded first, because prepare_base marks the host as ours, and it is then no adoptee any more.
+  # A host that kubeadm-ha 0.1.0 has set up (the "first format") is adopted too, but already runs our service.
   if is_adoptee && ! has_first_format; then remember_former_etcd; fi
   prepare_base
   # shellcheck disable=SC2086 # a list of names

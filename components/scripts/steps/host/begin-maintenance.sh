@@ -28,7 +28,7 @@ main() {
   # Normally a step flushes the disks when it ends. Here the reboot could cut the connection meanwhile, so this step flushes earlier.
   at_end :
   # An interrupted `kubeadm-ha maintenance` may have left its step running. That step may have begun the reboot while this one waited for
-  # the host's lock. report_if_rebooting prints `rebooting` in that case, and fails otherwise.
+  # the host's lock.
   if report_if_rebooting; then return 0; fi
   require_host_dispensable
   # This file says that the host is out of service.
@@ -100,6 +100,5 @@ reboot_host() {
   run_logged systemd-run --quiet --collect --on-active=3s --timer-property=AccuracySec=100ms \
     bash -c 'until systemctl reboot; do sleep 5; done'
   : >"$REBOOTING"
-  # Now that the file REBOOTING exists, this prints `rebooting`.
   report_if_rebooting
 }

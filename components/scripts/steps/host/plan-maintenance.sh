@@ -15,7 +15,6 @@
 # Uses os/debian-updates.sh (pending_updates, reboot_needed, refresh_package_lists, unfinished_updates).
 : "${HOST_NAME:?}" "${PACKAGES:?}" "${REBOOT:?}" "${ROUND:=}"
 
-# The advice in error messages ends with RUN_AGAIN, which would otherwise name `pulumi up`.
 RUN_AGAIN=$RUN_MAINTENANCE_AGAIN
 
 # This step has a lock of its own, because another step may still hold the host's.

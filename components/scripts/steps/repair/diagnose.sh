@@ -1,7 +1,6 @@
 # Finds out why a part of this host does not work, for `kubeadm-ha status` and `kubeadm-ha repair`, and changes nothing.
 # The parts are examined from the bottom up: disks, binaries, containerd, the kubelet, and so on. The first that fails gives a finding: a
 # line `PART CODE TEXT ERROR`, with tabs. cli/shared/health/diagnosis.ts explains the codes. A healthy host has no finding.
-# report_cause prints a finding and fails. A function examine_* does the same, or succeeds silently. So `a && b` stops at the first fault.
 # A finding mostly just quotes the part's own error. A cause only has a code of its own if it needs another remedy.
 # A log only counts as proof of damage if the part has crashed, because a slow etcd also logs words such as `data_corruption`.
 # WAIT_SECONDS is the time that the parts get to start. MEMBERS lists the hosts with an etcd member, and is empty if this host has none.
