@@ -34,10 +34,10 @@ put_aside() {
   (printf 'aside\t%s\n' "$target") || true
 }
 
-# report_aside: prints `aside TARGET` for all that repairs have put aside on this host, including repairs whose caller was killed.
+# report_aside ETCD-HOSTS: prints `aside TARGET` for all that repairs have put aside on this host, also those whose caller was killed.
 report_aside() {
   local directory
   while read -r directory; do
     compgen -G "$directory/$ASIDE/*" | sed 's/^/aside\t/' || true
-  done < <(used_directories && printf '%s\n' /etc/kubernetes /usr)
+  done < <(used_directories "$1" && printf '%s\n' /etc/kubernetes /usr)
 }

@@ -50,7 +50,7 @@ main() {
 end_repair() {
   rm -f "$STATE/join.conf"
   end_work "$REPAIR"
-  report_aside
+  report_aside "$MEMBERS"
 }
 
 # apply_remedy NAME: runs a remedy. An interrupted remedy may leave a state that no diagnosis recognizes, so the file REPAIR names the
