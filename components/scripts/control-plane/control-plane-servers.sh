@@ -1,5 +1,5 @@
 # The part of a move to a new API endpoint that only a control plane node can do. It changes the `server` in the kubeconfigs of the node's
-# components, and in the kubeconfigs that the cluster's ConfigMaps contain. ENDPOINT is the new `host:port`, and ADDRESS is this node's IP.
+# components, and in the kubeconfigs that the cluster's ConfigMaps contain. ENDPOINT is the new `host:port`.
 # Uses api/kube.sh (kube), control-plane/failover-server.sh (CHOSEN_SERVER_FILE, record_server, uses_server).
 # Uses control-plane/static-pods.sh (end_containers), lib/commands.sh (run_logged), lib/files.sh (contains), lib/lib.sh (note).
 # Uses node/servers.sh (MOVING_FILE, move_component, server_in, set_server).
@@ -13,7 +13,6 @@ RESTART_DUE=kubeadm-ha/restart
 # controller manager and the scheduler if their server has changed.
 move_control_plane() {
   local name on_own_server=(kubelet controller-manager scheduler)
-  # move_component (servers.sh) changes a component's server, and lists the component in MOVING_FILE, because it has yet to restart.
   : >>"$MOVING_FILE"
   # CHOSEN_SERVER_FILE only exists with the setting `failover: fast`. It names the server that the kubelet and the controller manager use
   # now: this node's API server, or the load balancer. In the second case, both get the new endpoint, and record_server updates the file.

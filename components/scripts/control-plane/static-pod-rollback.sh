@@ -15,7 +15,6 @@ save_former_manifests() {
   [[ -d $FORMER_MANIFESTS/files ]] || run_logged cp -a "$USED_FILES" "$FORMER_MANIFESTS/files"
   for name; do
     if [[ -f $MANIFESTS/$name.yaml && ! -f $FORMER_MANIFESTS/$name.yaml ]]; then
-      # write_file returns 1 if the file already had this text, which is no error.
       write_file "$FORMER_MANIFESTS/$name.yaml" 0600 <"$MANIFESTS/$name.yaml" || true
     fi
   done
@@ -33,7 +32,6 @@ roll_back_manifests_and_die() {
   # If another pod has failed, etcd was not rolled back, and works with its new manifest. The baseline must get that manifest, or a later
   # update would take it for a manual change.
   if [[ -f $FORMER_MANIFESTS/etcd.yaml && $failed != etcd ]]; then refresh_baseline_copies "$MANIFESTS/etcd.yaml"; fi
-  # end_work flushes the restored files to disk, and then deletes the copies.
   end_work "$FORMER_MANIFESTS"
   die "$failed does not work with the new settings: $said" \
     "correct kubernetes in the stack file, or this node's own settings, then $RUN_AGAIN;\
