@@ -1,32 +1,30 @@
 # Reads a host's clock, disks, certificates and more, for `kubeadm-ha status` and for the metrics. Each function read_* prints a line of JSON
 # (cli/shared/health/facts.ts), or nothing if this host has nothing to report.
-# Uses host/traces.sh (link_verdict), lib/dates.sh (epoch_seconds), lib/lib.sh (LOG, STATE).
-# Reads the parameters READ_SECONDS, VOLUMES_DIRECTORY.
+# Uses host/traces.sh (link_verdict), lib/dates.sh (epoch_seconds), lib/json.sh (json_list_under, json_object), lib/lib.sh (LOG, STATE).
+# Reads the parameters VOLUMES_DIRECTORY.
 
 read_time() {
-  printf '{"time":%s}\n' "$EPOCHSECONDS"
+  json_object time:="$EPOCHSECONDS"
 }
 
 # read_disks: prints the used and free space and inodes of each file system that etcd, containerd, the kubelet or local volumes write to.
 read_disks() {
-  local root
+  local root used free inodes free_inodes mount
   # containerd's directory is the setting `root`, which can only stand before the first [table] of its configuration.
   root=$(sed -nE '/^\s*\[/q; s/^\s*root\s*=\s*.([^"'\'']+).*/\1/p' /etc/containerd/config.toml 2>>"$LOG") || true
-  # df fails for a directory that this host lacks, but still prints the others. READ_SECONDS is the time limit for one reading.
-  # awk turns df's output into JSON, with one element for each mount point. In a mount point, `?` replaces quotes, backslashes, and all but
-  # printable ASCII. A count that is no number becomes 0, as on a file system that does not count inodes.
+  # df fails for a directory that this host lacks, but still prints the others.
+  # awk prints each mount point once. In its name, `?` replaces quotes, backslashes, and all but printable ASCII.
+  # A count that is no number becomes 0, as on a file system that does not count inodes.
   { timeout "${READ_SECONDS:-2}" df -k --output=used,avail,itotal,iavail,target /var/lib/{etcd,kubelet} "${root:-/var/lib/containerd}" \
     /run/containerd /var/log/pods ${VOLUMES_DIRECTORY:+"$VOLUMES_DIRECTORY"} 2>>"$LOG" || true; } | awk '
     function number(text) { return text ~ /^[0-9]+$/ ? text : 0 }
     NR > 1 {
       mount = substr($0, index($0, "/"))
       gsub(/[^ -~]|["\\]/, "?", mount)
-      if (seen[mount]++) next
-      all = all comma "{\"mount\":\"" mount "\",\"usedKib\":" number($1) ",\"freeKib\":" number($2)
-      all = all ",\"inodes\":" number($3) ",\"freeInodes\":" number($4) "}"
-      comma = ","
-    }
-    END { if (all) print "{\"disks\":[" all "]}" }'
+      if (!seen[mount]++) print number($1), number($2), number($3), number($4), mount
+    }' | while read -r used free inodes free_inodes mount; do
+    json_object mount="$mount" usedKib:="$used" freeKib:="$free" inodes:="$inodes" freeInodes:="$free_inodes"
+  done | json_list_under disks
 }
 
 # keepalived_in_fault: succeeds if the last state that keepalived has logged is FAULT. The journal is read because keepalived, when asked
@@ -46,7 +44,10 @@ lacks_vrrp_socket() {
 
 # read_stood_down: prints why this host has stood down, if it has.
 read_stood_down() {
-  [[ ! -f $STATE/stood-down ]] || sed -nE '1s/^(removed|restored)$/{"stoodDown":"&"}/p' "$STATE/stood-down"
+  local reason
+  [[ -f $STATE/stood-down ]] || return 0
+  reason=$(head -n 1 "$STATE/stood-down")
+  [[ $reason != @(removed|restored) ]] || json_object stoodDown="$reason"
 }
 
 # read_volume_directories DIRECTORY: prints the names of the local volumes' directories, or nothing if the disk does not list them.
@@ -59,17 +60,22 @@ read_volume_directories() {
 # read_certificate_dates: prints the period of validity of the kubelet's client certificate. For all other certificates together, it prints
 # the latest beginning and the earliest expiry. It also prints the dates of first_authority.
 read_certificate_dates() {
-  local dates
+  local dates begins expires kind notice
   dates=$(certificate_dates)
-  awk '
-    !NF { next }
-    { begins = $1; expires = $2; is_kubelet = $3 == 1 }
-    is_kubelet { print "{\"kubeletCertificate\":{\"begins\":" begins ",\"expires\":" expires "}}"; next }
-    !count++ { latest_begin = begins; first_expiry = expires }
-    begins > latest_begin { latest_begin = begins }
-    expires < first_expiry { first_expiry = expires }
-    END { if (count) print "{\"certificatesBegin\":" latest_begin "}\n{\"certificatesExpire\":" first_expiry "}" }' <<<"$dates"
-  first_authority <<<"$dates" | awk '{ print "{\"authority\":{\"noticeBegins\":" $1 ",\"expires\":" $2 "}}" }'
+  while read -r begins expires kind; do
+    [[ $kind != 1 ]] || json_object kubeletCertificate:="$(json_object begins:="$begins" expires:="$expires")"
+  done <<<"$dates"
+  expires=$(first_expiry <<<"$dates")
+  [[ -n $expires ]] || return 0
+  json_object certificatesBegin:="$(latest_beginning <<<"$dates")"
+  json_object certificatesExpire:="$expires"
+  read -r notice expires <<<"$(first_authority <<<"$dates")"
+  [[ -z $notice ]] || json_object authority:="$(json_object noticeBegins:="$notice" expires:="$expires")"
+}
+
+# latest_beginning < DATES: prints when the last certificate of the control plane or etcd has become valid.
+latest_beginning() {
+  awk 'NF && $3 != 1 { print $1 }' | sort -n | tail -n 1
 }
 
 # first_expiry < DATES: prints when the first certificate of the control plane or etcd expires, or nothing if there is none.

@@ -1,7 +1,6 @@
 # Reports which nodes serve the ports that a load balancer forwards (`loadBalancer.ports`), for `kubeadm-ha status` and the metrics. In the
 # configuration of HAProxy or nginx, each such port has a section called port-NAME.
-# Uses lib/lib.sh (LOG), lib/ports.sh (tcp_open).
-# Reads the parameters READ_SECONDS.
+# Uses lib/json.sh (json_list_under, json_object), lib/lib.sh (LOG), lib/ports.sh (tcp_open).
 
 # port_states: prints `NAME NODE up` or `NAME NODE down` for each node of each forwarded port.
 port_states() {
@@ -9,7 +8,7 @@ port_states() {
     # HAProxy's statistics are CSV, whose first line names the fields. Each other line begins with a section and a server, or a summary.
     socat -T "${READ_SECONDS:-2}" stdio /run/haproxy.sock <<<'show stat' | awk -F, '
       NR == 1 { for (i = 1; i <= NF; i++) if ($i == "status") column = i; next }
-      $2 !~ /^(FRONTEND|BACKEND)$/ && sub(/^port-/, "", $1) { print $1, $2, ($column ~ /^UP/ ? "up" : "down") }'
+      $2 !~ /^(FRONTEND|BACKEND)$/ && sub(/^port-/, "", $1) { if ($column ~ /^UP/) print $1, $2, "up"; else print $1, $2, "down" }'
   elif grep -qs '^  upstream port-' /etc/nginx/nginx.conf && systemctl is-active -q nginx; then
     # In nginx's `upstream port-NAME`, each line `server ADDRESS:PORT …` ends with the comment `# node NODE`.
     awk '$1 == "upstream" { name = substr($2, 6) } / # node / { print name, $NF, $2 }' /etc/nginx/nginx.conf | try_nodes | sort
@@ -27,9 +26,11 @@ try_nodes() {
 
 # read_ports: prints a line of JSON for `kubeadm-ha status`, or nothing without forwarded ports.
 read_ports() {
-  { port_states 2>>"$LOG" || true; } | awk '
-    { all = all comma "{\"name\":\"" $1 "\",\"node\":\"" $2 "\",\"up\":" ($3 == "up" ? "true" : "false") "}"; comma = "," }
-    END { if (all) print "{\"forwardedPorts\":[" all "]}" }'
+  local name node state up
+  { port_states 2>>"$LOG" || true; } | while read -r name node state; do
+    if [[ $state == up ]]; then up=true; else up=false; fi
+    json_object name="$name" node="$node" up:="$up"
+  done | json_list_under forwardedPorts
 }
 
 port_metrics() {
