@@ -2,8 +2,7 @@
 # It does not ping real pods, because a node may have none, and a NetworkPolicy may forbid the packets. Instead it pings an address that
 # the pod network gives each node itself. flannel with VXLAN and Cilium have such addresses.
 # Files on this host tell which pod network runs. A Node's annotations would not do, because those of an earlier network stay there.
-# Uses api/read-lists.sh (read_lists), lib/lib.sh (LOG), lib/records.sh (JQ_COLUMNS).
-# Reads the parameters READ_SECONDS.
+# Uses api/read-lists.sh (evaluate_lists, fetch_lists), cluster/pod-paths.jq (JQ_POD_PATHS), lib/columns.jq (JQ_COLUMNS), lib/lib.sh (LOG).
 
 runs_flannel() {
   [[ -f /run/flannel/subnet.env || -e /sys/class/net/flannel.1 ]]
@@ -17,12 +16,8 @@ read_pod_paths() {
   local found=''
   if runs_flannel; then return 0; fi
   if [[ -d /run/cilium ]]; then
-    # read_lists fetches the CiliumNodes, and runs the jq filter on them. The filter prints the word `targets`, and then a line
-    # `NODE HEALTH-ADDRESS ROUTER-ADDRESS` for each IP family of each node. JQ_COLUMNS defines `as_word`, which makes a value one safe word.
-    # shellcheck disable=SC2016 # This variable is jq's.
-    found=$(read_lists podsReached "$JQ_COLUMNS"'"targets", (.[] | (.spec.health | .ipv4, .ipv6 | values) as $health | [.metadata.name, $health,
-      (.spec.addresses[]? | select(.type == "CiliumInternalIP").ip | select(contains(":") == ($health | contains(":"))))]
-      | map(as_word) | join(" "))' /apis/cilium.io/v2/ciliumnodes)
+    found=$(fetch_lists /apis/cilium.io/v2/ciliumnodes |
+      evaluate_lists "$JQ_COLUMNS $JQ_POD_PATHS"' reading("podsReached"; "targets", (.[] | cilium_targets))')
     # Any other output reports that the API was too slow, and is passed on.
     if [[ $found != targets* ]]; then
       printf '%s\n' "$found"
@@ -33,12 +28,8 @@ read_pod_paths() {
 }
 
 # reach_pods LINES: tests all nodes at once, and prints the result as JSON. A line is `NODE ADDRESS [SECOND-ADDRESS]`: see `reaches` below.
-# With dual stack a node has a line for each IP family, and only counts as reached if both families answer.
 reach_pods() {
   local node first second loss address='([0-9.]+|[0-9a-f]+:[0-9a-f:]+)'
-  # Each background job prints `NODE ADDRESS true|false [LOSS]`. awk joins these into {"podsReached": {NODE: true|false}} (its variable `all`).
-  # It adds the list `reachedOnlyByIpv4` (`half`) if some nodes only fail by IPv6, and `pingLoss` (`losses`) for those that answer
-  # pings by IPv4.
   {
     while read -r node first second _; do
       # This skips the host itself, and lines without valid addresses.
@@ -46,23 +37,13 @@ reach_pods() {
       if loss=$(reaches "$first" "${second:-$first}"); then echo "$node $first true $loss"; else echo "$node $first false"; fi &
     done <<<"$1"
     wait
-  } | awk '
-    { nodes[$1] }
-    $3 == "false" { if ($2 ~ /:/) no_ipv6[$1]; else no_ipv4[$1] }
-    NF == 4 && $2 !~ /:/ { losses = losses (losses ? "," : "") "\"" $1 "\":" $4 }
-    END {
-      for (node in nodes) {
-        all = all (all ? "," : "") "\"" node "\":" ((node in no_ipv4) || (node in no_ipv6) ? "false" : "true")
-        if ((node in no_ipv6) && !(node in no_ipv4)) half = half (half ? "," : "") "\"" node "\""
-      }
-      print "{\"podsReached\":{" all "}" (half ? ",\"reachedOnlyByIpv4\":[" half "]" : "") (losses ? ",\"pingLoss\":{" losses "}" : "") "}"
-    }'
+  } | jq -Rnc "$JQ_POD_PATHS"' [inputs | ping_result] | pods_reached'
 }
 
 # reaches ADDRESS SECOND-ADDRESS: succeeds if the first address answers any of 20 pings, and prints how many percent were lost. A firewall
 # may drop pings, so the fallback is to connect to the kubelet's port at the second address. A refused connection counts as an answer, too.
 reaches() {
-  # READ_SECONDS is the time limit for one reading of `status`. The ping and the connection each get a third of it, rounded up.
+  # The ping and the connection each get a third of the reading's time, rounded up.
   local seconds=$(((${READ_SECONDS:-2} + 2) / 3)) said family=-4
   # This matches a route that begins with an address, and so not the default route. Without such a route, the function fails and sends
   # nothing, because the packets would leave the cluster.
