@@ -238,10 +238,6 @@ def judge($turn): pods_of($turn) as $pods | (busy_nodes($turn) | INDEX(.name)) a
     budgets: ([.leaving[] | blocking_budgets] | unique), cordons: ($stays_schedulable | not),
     holds: holds_pods, evict: (to_evict | map(.uid)), awaits: (.affected | map(select(.evicted)))});
 
-# The highest priority of the pods that this drain still sends to the scheduler. Such a pod may preempt the replicas that other evictions
-# rely on. This function takes the result of `judge`.
-def preempting_priority: [(.[].awaits[] | select(is_replaced | not)), ($cluster.onNode[""][]? | select(.queued)) | .priority] | max;
-
 # The bound volumes that lie on these nodes, and on no other node. `terms` is a volume's node affinity. Ephemeral volumes ($scratch) are
 # left out, because they only live as long as their pod. A node that has no Node object any more is matched by its host name.
 def volumes_only_on($names): [$names[] | $cluster.nodes[.] // {name: ., labels: {"kubernetes.io/hostname": .}}] as $leaving

@@ -87,6 +87,5 @@ open_served_ports() {
   rm -f "$CLOSED_PORTS_UNIT"
   attempt systemctl daemon-reload
   attempt nft delete table ip kubeadm-ha-ports
-  # end_work flushes the disk, and then deletes the file.
   end_work "$CLOSED_PORTS"
 }

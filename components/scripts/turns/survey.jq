@@ -2,7 +2,7 @@
 # calls a function *_entry for each object. An entry is an object whose only key says what it is, such as {node: {…}} or {pod: {…}}.
 # `indexed_cluster`, at the end, joins all entries into $cluster, which the other .jq files read.
 
-# Makes the entry of a Node. $turn is the record of its turn (turn-record.sh), and `minor` is its kubelet's minor version.
+# Makes the entry of a Node. $turn is the record of its turn (turn-record.jq), and `minor` is its kubelet's minor version.
 def node_entry($turn): {node: {name: .metadata.name, labels: (.metadata.labels // {}), taints: (.spec.taints // []), cordoned: (.spec.unschedulable == true),
   ready: any(.status.conditions[]?; .type == "Ready" and .status == "True"), capacity: .status.capacity, allocatable: .status.allocatable,
   minor: (first(.status.nodeInfo.kubeletVersion // "" | split(".")[1] | tonumber? | numbers) // 0), attached: [.status.volumesAttached[]?.name], $turn}};
@@ -83,9 +83,8 @@ def grouped(key): group_by(key) | map({key: (.[0] | key), value: .}) | from_entr
 # - `onNode` has all pods by node, where a pod without a node is under "". `ofApplication` has the same pods by application.
 # - Each pod gets the `volume` entries of its claims as `wants.volumes`.
 # - `records` has the records of the Nodes' turns.
-# - `question` has the planned turns that the step preview-turns asks about. That step adds it as an entry of its own.
 def indexed_cluster: ([.[].volume | values] | INDEX(.claim)) as $volumes
   | [.[].pod | values | if .claims == [] then . else .wants.volumes = [$volumes["\(.namespace)/\(.claims[])"] | values] end] as $pods
   | {nodes: ([.[].node | values] | INDEX(.name)), $volumes, exclusive: ([.[].exclusive | values] | INDEX(.claim)), records: [.[].node.turn | values],
     owners: ([.[].owner | values] | from_entries), budgets: ([.[].budget | values] | grouped(.namespace)),
-    onNode: ($pods | grouped(.node // "")), ofApplication: ($pods | grouped(.application)), question: ([.[].question | values][0])};
+    onNode: ($pods | grouped(.node // "")), ofApplication: ($pods | grouped(.application))};

@@ -1,60 +1,85 @@
 # Takes a "survey": a snapshot of the cluster, from which the .jq files of this directory decide whether a node can be taken out of service.
-# `survey` fills the array SURVEY, and ask_survey queries it. SURVEY has five lists, each with a line of JSON for each object: nodes, pods,
-# volumes, owners (Deployments, StatefulSets and DaemonSets) and budgets (PodDisruptionBudgets).
 # The API sends a list in pages. Each page is reduced to the needed fields at once, because a large cluster's pods take a hundred megabytes.
 # shellcheck disable=SC2016 # These variables are jq's.
 # Uses api/api-requests.sh (api_get), api/test-objects.sh (PROBE), turns/budgets.jq (JQ_BUDGETS), turns/health.jq (JQ_HEALTH).
 # Uses turns/judgement.jq (JQ_JUDGEMENT), turns/placement.jq (JQ_PLACEMENT), turns/recovery.jq (JQ_RECOVERY).
-# Uses turns/selectors.jq (JQ_SELECTORS), turns/survey.jq (JQ_SURVEY), turns/turn-record.sh (TURN_OF_NODE).
-# Reads the parameters RULES.
+# Uses turns/selectors.jq (JQ_SELECTORS), turns/survey.jq (JQ_SURVEY), turns/turn-record.jq (JQ_TURN_RECORD).
+# Uses turns/turn-rules.sh (TURN_RULES).
 
+# The lists that were read last, each with a line of JSON for each object, as the functions *_entry of survey.jq make it.
 declare -gA SURVEY=()
+# What stands before each program that ask_survey runs. The files that read $cluster must come after its definition.
+JQ_OF_TURNS="$JQ_SURVEY $JQ_SELECTORS $JQ_PLACEMENT ([inputs] | indexed_cluster) as \$cluster |
+  $JQ_HEALTH $JQ_BUDGETS $JQ_JUDGEMENT $JQ_RECOVERY"
 
-# survey LIST...: reads these lists, each of which is `nodes`, `pods`, `volumes`, `owners` or `budgets`. The other lists stay as they were.
-# It fails if the API does not answer. If the caller's NAMESPACES has up to three names, only the pods of those namespaces are read.
+# ask_survey PROGRAM [JQ-OPTION...]: runs a program of jq, which can use the survey as $cluster, and the rules for turns as $rules.
+ask_survey() {
+  TZ=UTC jq -nrc "${@:2}" --argjson rules "$TURN_RULES" "$JQ_OF_TURNS $1" <<<"${SURVEY[*]}"
+}
+
+# survey LIST...: reads these lists, each of which is `nodes`, `pods`, `volumes`, `owners` (Deployments, StatefulSets and DaemonSets) or
+# `budgets` (PodDisruptionBudgets). The other lists stay as they were. It fails if the API does not answer.
 survey() {
   local list found
   for list; do
-    found=$("survey_$list") || return 1
+    found=$("entries_of_$list") || return 1
     SURVEY[$list]=$found
   done
 }
 
-# Each function survey_LIST prints one list. A filter of survey.jq, such as `node_entry`, reduces each object to the needed fields.
-# The jq function `turn` gives the record of a Node's turn (turn-record.sh).
-survey_nodes() {
-  survey_list /api/v1/nodes? 'node_entry(turn)'
+# survey_once LIST: reads the list, unless it has been read before.
+survey_once() {
+  [[ -n ${SURVEY[$1]+read} ]] || survey "$1"
 }
 
-# survey_pods: reads the pods that have neither succeeded nor failed, except those of the smoke test, whose label is $probe.
-survey_pods() {
-  local namespaces prefix prefixes=('') query='pods?fieldSelector=status.phase%21%3DSucceeded%2Cstatus.phase%21%3DFailed&'
-  read -ra namespaces <<<"${NAMESPACES:-}"
-  # With one to three namespaces, each gets a request of its own, with a prefix such as /namespaces/shop.
-  if ((${#namespaces[@]} >= 1 && ${#namespaces[@]} <= 3)); then prefixes=("${namespaces[@]/#//namespaces/}"); fi
-  for prefix in "${prefixes[@]}"; do survey_list "/api/v1$prefix/$query" 'pod_entry($probe)' || return 1; done
+# survey_pods_in NAMESPACES: reads the list `pods` for a caller that only needs those of these namespaces, or all if it names none. Each
+# namespace takes a request of its own, so all pods are also read if there are more than three.
+survey_pods_in() {
+  local namespaces namespace found
+  read -ra namespaces <<<"$1"
+  if ((${#namespaces[@]} < 1 || ${#namespaces[@]} > 3)); then namespaces=(''); fi
+  found=$(for namespace in "${namespaces[@]}"; do entries_of_pods "$namespace" || exit 1; done) || return 1
+  SURVEY['pods']=$found
 }
 
-survey_volumes() {
-  survey_list /api/v1/persistentvolumes? volume_entry
+# assume_nodes NODES: adds a JSON list of nodes that are about to join. They count as Ready, because they can take pods.
+assume_nodes() {
+  SURVEY['assumed']=$(jq -c '.[]? | {node: (. + {ready: true, cordoned: false})}' <<<"$1")
 }
 
-survey_owners() {
+# forget_volumes CLAIMS: drops the volumes of a JSON list of claims, so that they tie no pod to a node.
+forget_volumes() {
+  SURVEY['volumes']=$(jq -c --argjson claims "$1" 'select(.volume.claim | IN($claims[]) | not)' <<<"${SURVEY['volumes']}")
+}
+
+entries_of_nodes() {
+  pages_of /api/v1/nodes? | jq -c "$JQ_TURN_RECORD $JQ_SURVEY"' .items[]? | node_entry(turn)'
+}
+
+# entries_of_pods [NAMESPACE]: leaves out the pods that have succeeded or failed.
+entries_of_pods() {
+  pages_of "/api/v1${1:+/namespaces/$1}/pods?fieldSelector=status.phase%21%3DSucceeded%2Cstatus.phase%21%3DFailed&" |
+    jq -c --arg probe "$PROBE" "$JQ_SURVEY"' .items[]? | pod_entry($probe)'
+}
+
+entries_of_volumes() {
+  pages_of /api/v1/persistentvolumes? | jq -c "$JQ_SURVEY"' .items[]? | volume_entry'
+}
+
+entries_of_owners() {
   local kind
-  for kind in Deployment StatefulSet DaemonSet; do survey_list "/apis/apps/v1/${kind,,}s?" "owner_entry(\"$kind\")" || return 1; done
+  for kind in Deployment StatefulSet DaemonSet; do
+    pages_of "/apis/apps/v1/${kind,,}s?" | jq -c --arg kind "$kind" "$JQ_SURVEY"' .items[]? | owner_entry($kind)' || return 1
+  done
 }
 
-survey_budgets() {
-  survey_list /apis/policy/v1/poddisruptionbudgets? budget_entry
+entries_of_budgets() {
+  pages_of /apis/policy/v1/poddisruptionbudgets? | jq -c "$JQ_SURVEY"' .items[]? | budget_entry'
 }
 
-# survey_list PATH FILTER: prints what a filter of survey.jq makes of each item. PATH ends in `?` or `&`, because a query is appended.
-# JQ_SURVEY has the text of survey.jq, and TURN_OF_NODE defines `turn`.
-survey_list() {
-  pages_of "$1" | jq -c --arg probe "$PROBE" "$TURN_OF_NODE $JQ_SURVEY .items[]? | $2"
-}
-
-# pages_of PATH: prints each page of a list. Before its items, a page has the field `continue`: the token for the next page, in Base64.
+# pages_of PATH: prints each page of a list. PATH ends in `?` or `&`, because a query is appended. Before its items, a page has the field
+# `continue`: the token for the next page, in Base64.
+# Exception for pages_of: to find the token, jq would have to parse each page a second time, which is most of a large survey's work.
 pages_of() {
   local page head next=''
   while :; do
@@ -65,12 +90,4 @@ pages_of() {
     [[ ${head%%\"items\"*} =~ \"continue\":\ *\"([^\"]+) ]] || return 0
     next=${BASH_REMATCH[1]//+/%2B}
   done
-}
-
-# ask_survey FILTER [JQ-OPTION...]: runs a jq filter. The filter can use the functions of the .jq files, the survey as $cluster, and RULES
-# (the rules for turns, see turn.sh) as $rules. Each variable JQ_NAME has the text of NAME.jq. The files that read $cluster must come after
-# its definition.
-ask_survey() {
-  TZ=UTC jq -nrc "${@:2}" --argjson rules "${RULES:-null}" \
-    "$JQ_SURVEY $JQ_SELECTORS $JQ_PLACEMENT ([inputs] | indexed_cluster) as \$cluster | $JQ_HEALTH $JQ_BUDGETS $JQ_JUDGEMENT $JQ_RECOVERY $1" <<<"${SURVEY[*]}"
 }

@@ -2,7 +2,7 @@
 # pods can only run on the target, so this checks more of the scheduler's rules than a drain does. A trial pod could ask the scheduler
 # itself, but it would need the application's labels, and would then get the application's traffic.
 #
-# The step volume-claims calls judge_move, why_not_on and what_lacks. Functions that are not defined here come from the jq files of turns/.
+# The step volume-claims calls the last three functions, with its REQUEST as $request.
 # `$users` are the pods that use the volumes. `$cluster` (survey.jq) has `nodes` by name, `owners` by application, and all pods twice: in
 # `onNode` by node, and in `ofApplication` by application. An application is the owner of some pods, such as a Deployment.
 # These fields of a pod are used here:
@@ -10,7 +10,7 @@
 # - `role`: "task" for a pod that runs only once, such as a Job's.
 # - `wants`: the pod's node selectors, tolerations and volumes. A volume's `terms` are its node affinity.
 # - `neighbors`: the required anti-affinities (`avoids`), affinities (`joins`), topology spreads (`spreads`) and host ports (`ports`).
-# Needs selectors.jq, placement.jq, health.jq, budgets.jq, judgement.jq.
+# Needs selectors.jq, placement.jq, health.jq, budgets.jq, judgement.jq, drain.jq.
 
 # Gives the pods that use one of these claims, each named as `namespace/name`.
 def pods_using($claims): [$cluster.onNode[][] | select(any("\(.namespace)/\(.claims[])"; IN($claims[])))];
@@ -104,9 +104,19 @@ def why_not_on($users): . as $node | [$cluster.onNode[][] | select(.node and (.e
     ($users | select(. != []) | map(select(.ending | not)) | "it has too little \(scarce_resources($node; $staying)) left for the pods' requests"),
     null);
 
+# Gives what the move would do to each application, and for each node why the claims' pods could not run there.
+def move_preview($request): pods_using($request.claims) as $users
+  | {applications: judge_move($request.node; $users), obstacles: ($cluster.nodes | map_values(why_not_on($users)))};
+
+# Gives a round of the eviction of the claims' pods. $which is "all", or "waiting" for those that are pending or on another node than the
+# target.
+def users_round($request; $which; $memory): pods_using($request.claims)
+  | eviction_round($memory // map(select($which == "all" or (.node != null and (.pending or .node != $request.node))).uid));
+
 # Gives a sentence on what is still missing after a move, or nothing if the pods are back. $request.node is the target of the move.
 # $request.running and $request.ready say how many pods must run there, and how many of those must be Ready.
-def what_lacks($users; $request): [$users[] | select(.node == $request.node and (.ending or .pending | not))] as $running
+def what_lacks($request): pods_using($request.claims) as $users
+  | [$users[] | select(.node == $request.node and (.ending or .pending | not))] as $running
   | select(($running | length) < $request.running or ($running | map(select(.ready)) | length) < $request.ready)
   | first(($users[] | select(is_ready | not) | "\(.namespace)/\(.name) \(
       if .ending then "has not ended" elif .node == null then "is not scheduled" elif .pending then "has not started" else "is not Ready" end)"),

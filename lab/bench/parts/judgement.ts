@@ -49,7 +49,7 @@ function trials(): Trial[] {
   const parameters = assignments({ HOST_NAME: "cp1", QUESTION: JSON.stringify(question) });
   const preview = `LC_ALL=C\n${parameters}${programOf("preview-turns")}`;
   // `begin-turn` would take a lock and write a log on this machine, so its judgement runs in the frame of the preview.
-  const ofOneNode = `main() { judge_turn "$(describe_turn drain w0)"; echo "$VERDICT"; }\n`;
+  const ofOneNode = `main() { survey nodes pods volumes owners budgets; judge_turn "$(describe_turn drain w0)"; }\n`;
   return [
     {
       what: `the preview of ${size.nodes} drains`,
@@ -63,7 +63,13 @@ function trials(): Trial[] {
     {
       what: "the judgement of one drain",
       program: preview.replace(/run_step \S+\n$/, (call) => ofOneNode + call),
-      isComplete: (printed) => printed.startsWith("clear\n") && printed.includes('"moves":true'),
+      isComplete: (printed) => {
+        const { state, record } = JSON.parse(printed) as {
+          state: string;
+          record: { ready: object };
+        };
+        return state === "clear" && Object.keys(record.ready).length > 0;
+      },
     },
   ];
 }

@@ -74,9 +74,7 @@ describe.each([...typed.keys()])("%s", (step) => {
       (found) => found[1] ?? "",
     );
     const own = [...scriptText(step).matchAll(/^([A-Z0-9_]+)=/gm)].map((found) => found[1] ?? "");
-    // begin_turn leaves its result in the variable that end-turn gets as a parameter.
-    const results = /\bbegin_turn /.test(scriptText(step)) ? ["TURN_BEGUN"] : [];
-    const known = new Set([...required, ...mayBeEmpty, ...own, ...results]);
+    const known = new Set([...required, ...mayBeEmpty, ...own]);
     expect(used.filter((name) => parameters.has(name) && !known.has(name))).toEqual([]);
   });
 });

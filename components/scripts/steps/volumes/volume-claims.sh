@@ -1,19 +1,16 @@
 # The part of `kubeadm-ha volumes` that talks to the Kubernetes API, on a control plane node (docs/develop/design.md#moving-a-volume).
 # The step runs the function claims_ACTION. A move calls these actions in this order: judge, record, stop, bind, restart, await, forget.
-# - REQUEST is the action's argument in JSON. It may have `claims` as NAMESPACE/NAME, the target `node`, and the new PersistentVolumes as
-#   `volumes`. cli/commands/volumes/claims.ts has the types of the requests and the answers.
-# - DRAIN_SECONDS is the time limit for evictions. RULES has the user's rules for applications, from which `rule` reads one value.
-# `survey KIND...` reads lists from the API into the array SURVEY. `ask_survey FILTER` runs a jq filter that sees these lists as `$cluster`.
-# `survey_list PATH FILTER` applies a filter to each item of one list. Its PATH ends in `?` or `&`, because a query is appended.
+# REQUEST is the action's argument in JSON. It may have `claims` as NAMESPACE/NAME, the target `node`, and the new PersistentVolumes as
+# `volumes`. cli/commands/volumes/claims.ts has the types of the requests and the answers.
 # shellcheck disable=SC2016 # These variables are jq's.
 # Uses api/api-requests.sh (api_get), api/kube.sh (kube), cluster/readings.sh (VOLUME_MOVES).
 # Uses lib/commands.sh (RUN_AGAIN, attempt, cannot_check, run_logged), lib/fault.sh (FAULT).
 # Uses lib/lib.sh (LOG, WITHOUT_LOCK, as_number, die, warn), lib/lock.sh (take_over_lock, use_lock).
-# Uses lib/wait.sh (awaiting, show_progress, wait_until), lib/words.sh (last_error_line), turns/drain.sh (drain_advice, evict_pods).
-# Uses turns/survey.sh (SURVEY, ask_survey, survey, survey_list), turns/turn.sh (rule), volumes/volume-move.jq (JQ_VOLUME_MOVE).
+# Uses lib/wait.sh (awaiting, show_progress, wait_until), lib/words.sh (last_error_line), turns/drain.jq (JQ_DRAIN).
+# Uses turns/drain.sh (drain_advice, evict_pods), turns/survey.sh (ask_survey, forget_volumes, pages_of, survey, survey_pods_in).
+# Uses turns/turn-rules.sh (ready_seconds), volumes/volume-move.jq (JQ_VOLUME_MOVE).
 : "${HOST_NAME:?}" "${ACTION:?}" "${REQUEST:?}" "${DRAIN_SECONDS:?}" "${RULES:=}"
 
-# Error messages end with this advice.
 RUN_AGAIN="run the command again"
 # This annotation marks a PersistentVolume to which a move has given the reclaim policy `Retain`.
 RETAINED_FOR_MOVE=kubeadm-ha/retained-for-move
@@ -33,31 +30,32 @@ requested() {
   jq -rc "$1" <<<"$REQUEST"
 }
 
-# ask_about_claims FILTER [JQ-OPTION...]: works like ask_survey. The filter also has $request, and the pods that use its claims as $users.
-# JQ_VOLUME_MOVE has the definitions of the jq functions pods_using, judge_move, why_not_on and what_lacks.
+# ask_about_claims PROGRAM [JQ-OPTION...]: works like ask_survey. The program can also use $request, and the functions of volume-move.jq.
 ask_about_claims() {
-  ask_survey "$JQ_VOLUME_MOVE"' pods_using($request.claims) as $users | '"$1" --argjson request "$REQUEST" "${@:2}"
+  ask_survey "$JQ_DRAIN $JQ_VOLUME_MOVE $1" --argjson request "$REQUEST" "${@:2}"
 }
 
 # claims_list: prints a line of JSON for each pod with claims, each volume that is tied to a node, each claim, and each move under way.
-# `isScratch` marks the claim of an ephemeral volume. VOLUME_MOVES is the API path of the ConfigMaps that record the moves.
+# `isScratch` marks the claim of an ephemeral volume.
 claims_list() {
   {
     survey pods && ask_survey '$cluster.onNode[][] | select(.claims != []) | {pod: {name, claims: ["\(.namespace)/\(.claims[])"],
       application: (.application | short_name), isEnding: (.ending != null), isPending: .pending, isReady: .ready}}' &&
-      survey_list /api/v1/persistentvolumes? 'select(.spec.nodeAffinity) | {volume: del(.metadata.managedFields, .status)}' &&
-      survey_list /api/v1/persistentvolumeclaims? '{claim: (.metadata | select(.deletionTimestamp == null)
-        | {uid, isScratch: any(.ownerReferences[]?; .kind == "Pod")})}' &&
-      survey_list "$VOLUME_MOVES&" '{move: (.data.move | fromjson)}'
+      pages_of /api/v1/persistentvolumes? |
+      jq -c '.items[]? | select(.spec.nodeAffinity) | {volume: del(.metadata.managedFields, .status)}' &&
+      pages_of /api/v1/persistentvolumeclaims? |
+      jq -c '.items[]?.metadata | select(.deletionTimestamp == null)
+        | {claim: {uid, isScratch: any(.ownerReferences[]?; .kind == "Pod")}}' &&
+      pages_of "$VOLUME_MOVES&" | jq -c '.items[]? | {move: (.data.move | fromjson)}'
   } || die "the Kubernetes API does not list the volumes" "see \`kubeadm-ha status\`, repair the cluster, then $RUN_AGAIN"
 }
 
 # claims_judge: prints what the move would do to each application. For each node, it also prints why the claims' pods could not run there.
 claims_judge() {
   survey nodes pods volumes owners budgets || cannot_check "which applications use the volumes, so none was stopped" "see that the API answers"
-  # The moving claims' volumes are dropped from the survey, because their present node would rule out every other node.
-  SURVEY[volumes]=$(jq -c --argjson request "$REQUEST" 'select(.volume.claim | IN($request.claims[]) | not)' <<<"${SURVEY[volumes]}")
-  ask_about_claims '{applications: judge_move($request.node; $users), obstacles: ($cluster.nodes | map_values(why_not_on($users)))}'
+  # The volumes' present node would rule out every other node.
+  forget_volumes "$(requested .claims)"
+  ask_about_claims 'move_preview($request)'
 }
 
 # claims_record: records the move in a ConfigMap. It first tries the new PersistentVolumes in a dry run, because an admission policy that
@@ -79,7 +77,7 @@ claims_forget() {
 
 # claims_stop: evicts all pods that use the claims.
 claims_stop() {
-  evict_users true
+  evict_users all
 }
 
 # claims_restart: evicts the pods that have waited for the volume during the move. Such a pod is either on another node than the target,
@@ -87,28 +85,24 @@ claims_stop() {
 claims_restart() {
   local node
   node=$(requested .node)
-  evict_users '.node != null and (.pending or .node != $request.node)'
+  evict_users waiting
   [[ $(kube get node "$node" -o 'jsonpath={.spec.unschedulable}') != true ]] ||
     warn "$node is cordoned, so no new pod starts on the volumes there" "run \`kubectl uncordon $node\`"
 }
 
-# evict_users JQ-CONDITION: evicts the pods that use the claims and meet the condition now. Pods that replace them are not evicted.
+# evict_users all|waiting: evicts all pods that use the claims now, or those that wait for the volume. Pods that replace them stay.
 evict_users() {
-  # The functions that evict_pods calls see these variables. NAMESPACES limits `survey` to the claims' namespace. choose_users reads the
-  # condition from CHOOSES, and on its first call saves the matching pods in UIDS. If evict_pods fails, FAULT has the reason.
-  local NAMESPACES CHOOSES=$1 UIDS=null
-  NAMESPACES=$(requested '.claims[0] | split("/")[0]')
-  evict_pods "the volume $(requested '.claims[0]')" choose_users || die "$FAULT" \
-    "if a pod's node has died, run \`kubeadm-ha out-of-service\` for that node; $(drain_advice)"
+  evict_pods "the volume $(requested '.claims[0]')" choose_users "$1" "$(namespace_of_claims)" || die "$FAULT" \
+    "if a pod's node has died, run \`kubeadm-ha out-of-service\` for that node; $(drain_advice 'kubeadm-ha volumes')"
 }
 
-# choose_users: is called by evict_pods in each round. It sets CHOSEN to a line `STATE NAMESPACE NAME UID TEXT` for each pod of UIDS that
-# still exists. STATE is `ending` for a pod that is terminating already, and otherwise `evict`.
+namespace_of_claims() {
+  requested '.claims[0] | split("/")[0]'
+}
+
+# choose_users all|waiting NAMESPACE MEMORY: the CHOOSER of evict_users.
 choose_users() {
-  survey pods || return 1
-  [[ $UIDS != null ]] || UIDS=$(ask_about_claims "[\$users[] | select($CHOOSES).uid]")
-  CHOSEN=$(ask_about_claims '$users[] | select(.uid | IN($uids[]))
-    | "\(if .ending then "ending" else "evict" end) \(.namespace) \(.name) \(.uid) has \(.grace) s to end"' --argjson uids "$UIDS")
+  survey_pods_in "$2" && ask_about_claims 'users_round($request; $which; $memory)' --arg which "$1" --argjson memory "${3:-null}"
 }
 
 # claims_bind: points the PersistentVolumes at the target node, and waits until their claims are bound again.
@@ -139,9 +133,10 @@ replace_volume() {
       return
     fi
     [[ $(jq -r .spec.persistentVolumeReclaimPolicy <<<"$existing") == Retain ]] || run_logged kube patch pv "$name" --type merge \
-      -p '{"metadata":{"annotations":{"'$RETAINED_FOR_MOVE'":"yes"}},"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'
+      -p "$(jq -nc --arg key "$RETAINED_FOR_MOVE" \
+        '{metadata: {annotations: {($key): "yes"}}, spec: {persistentVolumeReclaimPolicy: "Retain"}}')"
     run_logged kube delete pv "$name" --wait=false
-    # The finalizers would hold the deletion up. `attempt` tolerates a failure, because an object without finalizers is gone already.
+    # The finalizers would hold the deletion up. This may fail, because an object without finalizers is gone already.
     attempt kube patch pv "$name" --type merge -p '{"metadata":{"finalizers":null}}'
   fi
   run_logged kube create -f - <<<"$wanted"
@@ -174,11 +169,10 @@ is_settled() {
 
 # claims_await: waits until enough pods with these claims run on the node, and until enough of them are Ready.
 claims_await() {
-  local NAMESPACES limit begin=$SECONDS lacking='the API does not list the pods'
-  # The limit is the user's rule readySeconds, by default 600. `lacking` is a sentence on what is still missing.
-  NAMESPACES=$(requested '.claims[0] | split("/")[0]') limit=$(rule readySeconds 600 | as_number)
+  local namespace limit begin=$SECONDS lacking='the API does not list the pods'
+  namespace=$(namespace_of_claims) limit=$(ready_seconds | as_number)
   while :; do
-    if survey pods 2>>"$LOG"; then lacking=$(ask_about_claims 'what_lacks($users; $request)'); fi
+    if survey_pods_in "$namespace" 2>>"$LOG"; then lacking=$(ask_about_claims 'what_lacks($request)'); fi
     [[ -n $lacking ]] || return 0
     ((SECONDS - begin < limit)) || die "$limit s after the move, $lacking" "\`kubectl describe pod\` shows why"
     awaiting "the application on $(requested .node): $lacking"

@@ -4,8 +4,8 @@
 #   .pvc-1.sent-to-NODE   on the source, once NODE has an equal copy on its disk
 #   .pvc-1.incoming       on the target, while the data are copied
 #   .pvc-1.verified       on the target, once that copy is equal and on the disk, until the claim is bound there
-# For each path, main calls the function for ACTION, such as volume_put_aside for `put-aside`. These functions read main's variables: `live`
-# is the path, `parent` its directory, and `aside` the start of the names above, such as /srv/volumes/.pvc-1. Each action can be repeated.
+# For each path, main calls the function for ACTION, such as volume_put_aside for `put-aside`. Its arguments are ASIDE, the start of the
+# names above, such as /srv/volumes/.pvc-1, and LIVE, the path. Each action can be repeated.
 # TARGET is the node to which the volumes move. The actions `look` and `measure` only report. A move takes these actions in order:
 #   put-aside, send (source), receive (target)    copy the data from .outgoing to .incoming
 #   digest-source, digest-copy                    print a digest of each side, which the command compares
@@ -28,53 +28,54 @@ case $ACTION in
 esac
 
 main() {
-  local paths live parent name aside
+  local paths live name
   mapfile -t paths <<<"$PATHS"
   for live in "${paths[@]}"; do
-    parent=${live%/*} name=${live##*/}
+    name=${live##*/}
     [[ $live == /*/pvc-*_* && $live != */../* ]] || die "$live is no directory of a volume"
-    aside=$parent/.${name%%_*}
     note "$ACTION $live"
-    "volume_${ACTION//-/_}"
+    "volume_${ACTION//-/_}" "${live%/*}/.${name%%_*}" "$live"
   done
 }
 
 # volume_look: prints as JSON which of the volume's directories this node has, and the room on their file system. isKubelets says that the
 # kubelet uses the same file system. isMissing says that the disk for the volumes is not mounted.
 volume_look() {
-  local copies=() path disk=$parent size free inodes free_inodes is_kubelets=false is_missing=false
-  [[ ! -d $live ]] || copies=('"live"')
+  local aside=$1 live=$2 copies=() path disk=${2%/*} size free inodes free_inodes is_kubelets=false is_missing=false
+  [[ ! -d $live ]] || copies=(live)
   for path in "$aside".*; do
-    [[ ! -d $path ]] || copies+=("\"${path#"$aside".}\"")
+    [[ ! -d $path ]] || copies+=("${path#"$aside".}")
   done
   # The directory may not exist yet, so its nearest parent is measured. df prints `-` where a file system does not count inodes.
   until [[ -d ${disk:-/} ]]; do disk=${disk%/*}; done
   read -r size free inodes free_inodes < <(df -B1 --output=size,avail,itotal,iavail "${disk:-/}" | sed '1d; s/-/0/g')
   [[ $(stat -Lc %d "${disk:-/}") != "$(stat -Lc %d /var/lib/kubelet)" ]] || is_kubelets=true
-  if lacks_volume_disk "$parent"; then is_missing=true; fi
-  local IFS=,
-  printf '{"copies":[%s],"disk":{"bytes":%s,"freeBytes":%s,"inodes":%s,"freeInodes":%s,"isKubelets":%s,"isMissing":%s}}\n' \
-    "${copies[*]}" "$size" "$free" "$inodes" "$free_inodes" "$is_kubelets" "$is_missing"
+  if lacks_volume_disk "${live%/*}"; then is_missing=true; fi
+  jq -nc --argjson bytes "$size" --argjson freeBytes "$free" --argjson inodes "$inodes" --argjson freeInodes "$free_inodes" \
+    --argjson isKubelets "$is_kubelets" --argjson isMissing "$is_missing" \
+    '{copies: $ARGS.positional, disk: {$bytes, $freeBytes, $inodes, $freeInodes, $isKubelets, $isMissing}}' --args "${copies[@]}"
 }
 
 # volume_measure: prints as JSON the size of the data, with hard links counted once, and the number of devices and mounts, which an archive
 # cannot carry. A running pod may delete files meanwhile.
 volume_measure() {
-  local data=$live
+  local aside=$1 data=$2
   [[ -d $data ]] || data=$aside.outgoing
   # find prints the type, device, inode, number of links and blocks of 512 bytes. A directory on another device is a mount, and so is a
   # volume that is no directory itself.
-  { find "$data" -xdev -printf '%y %D %i %n %b\n' 2>/dev/null || true; } | awk -v own_device="$(stat -Lc %d "$parent")" '
+  { find "$data" -xdev -printf '%y %D %i %n %b\n' 2>/dev/null || true; } | awk -v own_device="$(stat -Lc %d "${aside%/*}")" '
     { type = $1; device = $2; inode = $3; links = $4 }
     type ~ /[bc]/ { devices++ }
     (type == "d" && device != own_device) || (NR == 1 && type != "d") { mounts++ }
     type == "d" || links == 1 || !counted[inode]++ { files++; blocks += $5 }
-    END { printf "{\"bytes\":%.0f,\"files\":%d,\"devices\":%d,\"mounts\":%d}\n", blocks * 512, files, devices, mounts }'
+    END { printf "%.0f %d %d %d\n", blocks * 512, files, devices, mounts }' |
+    jq -sc '{bytes: .[0], files: .[1], devices: .[2], mounts: .[3]}'
 }
 
 # volume_put_aside: renames the live directory, so that no new pod can mount it; a running pod keeps its mount. It also deletes the stale
 # copies of earlier moves.
 volume_put_aside() {
+  local aside=$1 live=$2
   [[ ! -d $aside.outgoing ]] || return 0
   [[ ! -d $live ]] || rm -rf --one-file-system "$aside".sent-to-*
   rename_directory "$live" "$aside.outgoing"
@@ -82,7 +83,7 @@ volume_put_aside() {
 
 # volume_send: waits until no container has the volume mounted, and prints its archive.
 volume_send() {
-  local begin=$SECONDS
+  local aside=$1 live=$2 begin=$SECONDS
   # Each container has its own table of mounts, which shows the directory under its new name.
   while grep -qsF "/${aside##*/}.outgoing" /proc/[0-9]*/mountinfo; do
     ((SECONDS - begin < 120)) || die "$live is still mounted, two minutes after its pods have ended" \
@@ -94,22 +95,24 @@ volume_send() {
 }
 
 volume_receive() {
+  local aside=$1 parent=${1%/*}
   ! lacks_volume_disk "$parent" || die "the disk for $parent is not mounted" "mount it, then $RUN_AGAIN"
-  volume_drop_copy
+  volume_drop_copy "$aside"
   mkdir -p "$parent"
-  # close_volumes keeps the host's other users out of the directory.
   close_volumes "$parent"
   mkdir -m 0700 "$aside.incoming"
   unpack_volume "$aside.incoming" <&7
 }
 
 volume_digest_source() {
+  local aside=$1
   volume_digest "$aside.outgoing"
 }
 
 # volume_digest_copy: prints the copy's digest, and flushes the copy meanwhile. The digest alone does not prove that the data are on the
 # disk, because it may read them from the page cache.
 volume_digest_copy() {
+  local aside=$1
   flush_to_disk "$aside.incoming" &
   local flush=$!
   volume_digest "$aside.incoming"
@@ -117,18 +120,22 @@ volume_digest_copy() {
 }
 
 volume_approve() {
+  local aside=$1
   [[ ! -d $aside.incoming ]] || rename_directory "$aside.incoming" "$aside.verified"
 }
 
 volume_hand_over() {
+  local aside=$1
   [[ -d $aside.sent-to-$TARGET ]] || rename_directory "$aside.outgoing" "$aside.sent-to-$TARGET"
 }
 
 volume_activate() {
+  local aside=$1 live=$2
   [[ -d $live ]] || rename_directory "$aside.verified" "$live"
 }
 
 volume_put_back() {
+  local aside=$1 live=$2
   if [[ -d $aside.outgoing ]]; then
     rename_directory "$aside.outgoing" "$live"
   elif [[ ! -d $live && -d $aside.sent-to-$TARGET ]]; then
@@ -138,6 +145,7 @@ volume_put_back() {
 
 # volume_drop_copy: deletes the target's copy. A verified copy is renamed first, so that an interruption leaves no partial copy as verified.
 volume_drop_copy() {
+  local aside=$1
   rm -rf --one-file-system "$aside.incoming"
   [[ -d $aside.verified ]] || return 0
   rename_directory "$aside.verified" "$aside.incoming"
@@ -145,6 +153,7 @@ volume_drop_copy() {
 }
 
 volume_drop_source() {
+  local aside=$1
   rm -rf --one-file-system "$aside.sent-to-$TARGET"
 }
 
@@ -152,5 +161,5 @@ volume_drop_source() {
 rename_directory() {
   local said
   said=$(mv --no-target-directory "$1" "$2" 2>&1) || die "a directory could not be renamed: $said"
-  sync -d "$parent"
+  sync -d "${2%/*}"
 }
