@@ -12,8 +12,8 @@
 # - `nginx`: only there if Traefik also serves the IngressClass of ingress-nginx. It has that `className`, and separate `annotations`.
 #   If `needsClass` is true, the IngressClass must exist already. Otherwise our add-on creates the class, with the given `controller`.
 # Uses addons/ingress.jq (JQ_INGRESS), addons/manifests.sh (apply_manifest), addons/workloads.sh (pause_unless), api/kube.sh (kube).
-# Uses api/nodes.sh (nodes_down), api/read-lists.sh (read_lists), lib/commands.sh (RUN_AGAIN, run_logged), lib/lib.sh (die, warn).
-# Uses lib/wait.sh (wait_until), lib/words.sh (last_error_line).
+# Uses api/nodes.sh (nodes_down), api/read-lists.sh (evaluate_lists, fetch_lists), lib/commands.sh (RUN_AGAIN, run_logged).
+# Uses lib/lib.sh (die, warn), lib/wait.sh (wait_until), lib/words.sh (last_error_line).
 # Reads the parameters INGRESS_RULES.
 
 # This jq program takes one list of all Ingresses and IngressClasses, and gives a list of sentences about faults. An admission policy could
@@ -97,13 +97,12 @@ $faults" "correct or delete them (kubeadm-ha/docs/start/first-application.md#ref
 }
 
 # read_unsafe_ingresses: prints the same faults as JSON, for `kubeadm-ha status`, and the Ingresses that lack their redirect to HTTPS.
-# `read_lists NAME FILTER PATH...` fetches these lists of the API, and runs the jq filter on one list of all their items.
 # With resourceVersion=0, the API server answers from its cache.
 read_unsafe_ingresses() {
   # shellcheck disable=SC2016 # This variable is jq's.
-  INGRESS_RULES=$INGRESS_RULES read_lists unsafeIngresses "$JQ_INGRESS {unsafeIngresses: ($INGRESS_FAULTS),"'
-    plainIngresses: [plain_ingresses($ENV.INGRESS_RULES | fromjson).metadata | "\(.namespace)/\(.name)"]}' \
-    /apis/networking.k8s.io/v1/{ingressclasses,ingresses}'?resourceVersion=0'
+  fetch_lists /apis/networking.k8s.io/v1/{ingressclasses,ingresses}'?resourceVersion=0' |
+    INGRESS_RULES=$INGRESS_RULES evaluate_lists "$JQ_INGRESS reading(\"unsafeIngresses\"; {unsafeIngresses: ($INGRESS_FAULTS),"'
+    plainIngresses: [plain_ingresses($ENV.INGRESS_RULES | fromjson).metadata | "\(.namespace)/\(.name)"]})'
 }
 
 # read_ingress_certificates DEFAULT-SECRET: prints the certificates that Traefik serves, so that `kubeadm-ha status` can warn of their
@@ -113,7 +112,9 @@ read_unsafe_ingresses() {
 # Base64 are decoded.
 read_ingress_certificates() {
   # shellcheck disable=SC2016 # These variables are jq's.
-  INGRESS_RULES=$INGRESS_RULES DEFAULT_CERTIFICATE=$1 read_lists ingressCertificates '($ENV.INGRESS_RULES | fromjson) as $wanted
+  fetch_lists '/apis/networking.k8s.io/v1/ingresses?resourceVersion=0' \
+    '/api/v1/secrets?fieldSelector=type%3Dkubernetes.io%2Ftls&resourceVersion=0' |
+    INGRESS_RULES=$INGRESS_RULES DEFAULT_CERTIFICATE=$1 evaluate_lists 'reading("ingressCertificates"; ($ENV.INGRESS_RULES | fromjson) as $wanted
     | def is_for_traefik: .spec.ingressClassName // .metadata.annotations["kubernetes.io/ingress.class"] // ""
       | IN("", $wanted.className, $wanted.nginx.className);
     def first_certificate: .[:16000] | @base64d | split("-----END CERTIFICATE-----") | select(length > 1)
@@ -121,8 +122,7 @@ read_ingress_certificates() {
     [.[] | select(is_for_traefik) | "\(.metadata.namespace)/\(.spec.tls[]?.secretName)"] as $of_ingresses
     | ($of_ingresses + ["kube-system/\($ENV.DEFAULT_CERTIFICATE)"] | INDEX(.)) as $served
     | {ingressCertificates: map("\(.metadata.namespace)/\(.metadata.name)" as $secret | select($served[$secret])
-      | .data["tls.crt"] | strings | {$secret, certificate: first_certificate})}' \
-    '/apis/networking.k8s.io/v1/ingresses?resourceVersion=0' '/api/v1/secrets?fieldSelector=type%3Dkubernetes.io%2Ftls&resourceVersion=0'
+      | .data["tls.crt"] | strings | {$secret, certificate: first_certificate})})'
 }
 
 # crashing_traefik: prints `POD NODE` for a pod of Traefik's newest template that has crashed twice. It fails if there is no such pod.

@@ -1,5 +1,5 @@
 # Reads and deletes the cluster's Nodes.
-# Uses api/kube.sh (kube), lib/commands.sh (RUN_AGAIN, run_or_die), lib/records.sh (JQ_COLUMNS, pick).
+# Uses api/kube.sh (kube), lib/columns.jq (JQ_COLUMNS), lib/commands.sh (RUN_AGAIN, run_or_die), lib/records.sh (pick).
 
 # A kubelet can store any text as its version. VERSION_OF_NODE defines the jq function `node_version`, which returns a Node's version if
 # that looks like v1.36.4, and otherwise NO_VERSION.

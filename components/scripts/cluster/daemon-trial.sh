@@ -3,8 +3,8 @@
 # An argument OBJECTS has Kubernetes objects in JSON, a line each. HAS_SECRETS is `yes` if they come from a chart with secret values.
 # `fault TEXT` stores the text in FAULT, and fails. `pick daemon-pod COLUMNS CONDITION` selects from the lines of daemon_pods_on_this_node.
 # Uses addons/fields.sh (apply_fields), addons/manifests.sh (HAS_SECRETS, censor_chart_errors, manifest_fails, parse_manifest).
-# Uses api/kube.sh (kube), lib/commands.sh (RUN_AGAIN, attempt, run_logged), lib/fault.sh (FAULT, fault), lib/files.sh (write_if_changed).
-# Uses lib/lib.sh (LOG, STATE, die, not_checked, note), lib/records.sh (JQ_COLUMNS, pick), lib/wait.sh (wait_until).
+# Uses api/kube.sh (kube), lib/columns.jq (JQ_COLUMNS), lib/commands.sh (RUN_AGAIN, attempt, run_logged), lib/fault.sh (FAULT, fault).
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (LOG, STATE, die, not_checked, note), lib/records.sh (pick), lib/wait.sh (wait_until).
 # Uses smoke-test/cluster-smoke-test.sh (ANSWER, CHECK_SECONDS, await_hold_seconds, smoke_test_cluster).
 # Uses smoke-test/test-pods.sh (remove_probes), smoke-test/user-policies.sh (SKIPPED_CHECKS, skipped_checks, warn_of_skipped_checks).
 

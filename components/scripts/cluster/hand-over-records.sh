@@ -3,7 +3,7 @@
 # Uses addons/applied-addons.sh (ADDON_LABEL), addons/manifests.sh (OWNER_ANNOTATION), api/cluster-record.sh (recorded_id).
 # Uses api/kube.sh (ADMIN_CONF, kube), api/test-objects.sh (PROBE), etcd/etcdctl.sh (etcdctl_at), host/adoption.sh (was_adopted).
 # Uses lib/commands.sh (RUN_AGAIN, cannot_check, run_logged, run_or_die), lib/lib.sh (LIBRARY, PKI, die, owner).
-# Uses roster/roster.sh (ROSTER_NAME), turns/turn-record.sh (TURN_OF_NODE).
+# Uses roster/roster.sh (ROSTER_NAME), turns/turn-record.jq (JQ_TURN_RECORD).
 
 # `kube` (kubectl) uses this kubeconfig. It is kubeadm's own, so it still works after an interrupted release has removed ours.
 ADMIN_CONF=/etc/kubernetes/admin.conf
@@ -22,8 +22,8 @@ check_own_cluster() {
 # is not the user's, and the annotation is about to be removed.
 refuse_open_turns() {
   local found
-  # TURN_OF_NODE defines the jq function `turn`, which reads that annotation. `turn.by` is the command that has cordoned the node.
-  found=$(kube get nodes -o json | jq -r "$TURN_OF_NODE"' [.items[] | select(turn.cordon) | "\(.metadata.name) (\(turn.by))"] | join(", ")') ||
+  # `turn.by` is the command that has cordoned the node.
+  found=$(kube get nodes -o json | jq -r "$JQ_TURN_RECORD"' [.items[] | select(turn.cordon) | "\(.metadata.name) (\(turn.by))"] | join(", ")') ||
     cannot_check "whether a node is out of service" "see that the API answers"
   [[ -z $found ]] || die "these nodes are still out of service: $found" "let that command finish, or uncordon them; then $RUN_AGAIN"
 }

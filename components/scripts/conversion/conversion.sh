@@ -2,16 +2,13 @@
 # paths and one API endpoint, so that it can be adopted. No stack manages these nodes yet, so this file overrides the shared defaults.
 # shellcheck disable=SC2034 # The shared scripts and the steps use these variables.
 # Uses api/kube.sh (ADMIN_CONF, kube), lib/commands.sh (RUN_AGAIN), lib/lib.sh (STATE, die), lib/wait.sh (wait_until).
-# Uses os/debian.sh (SOURCE_ADVICE, USE_MIRROR), os/packages.sh (OUR_PACKAGES), turns/drain.sh (DRAIN_SETTING).
+# Uses os/debian.sh (SOURCE_ADVICE, USE_MIRROR), os/packages.sh (OUR_PACKAGES).
 # Reads the parameters KEYS_FOLDER.
 
-# These four texts go into the advice of the shared functions' errors, which would otherwise name `pulumi up` and the stack file.
+# These three texts go into the advice of the shared functions' errors, which would otherwise name `pulumi up` and the stack file.
 RUN_AGAIN="run the same \`kubeadm-ha convert\` again"
 SOURCE_ADVICE="check that the host reaches its package sources, and that they have this version, then $RUN_AGAIN"
 USE_MIRROR="add a mirror of the repository to the host's package sources, and update their lists"
-DRAIN_SETTING=--drain-seconds
-# The record of a node's turn names this command.
-CALLER='kubeadm-ha convert'
 # There is no mirror of a stack, and no list of the cluster's addresses that bypass an HTTP proxy.
 APT_SOURCE=''
 PROXY_EXCEPTIONS=localhost

@@ -26,14 +26,6 @@ declare -gA LAYOUTS=(
   ['copy']='name bytes id owner'                    # read_copies
 )
 
-# JQ_COLUMNS defines two functions, for scripts to put in front of their jq programs. A kubelet can store any text in the status of its Node
-# and of its pods, and in its Node's annotations. Such a text must pass one of the functions before it enters a list, so that it cannot
-# begin another column or another line. kubectl's jsonpath has no such filter.
-# shellcheck disable=SC2016 # These variables are jq's.
-# as_line turns control characters (codes below 32) into spaces. as_word turns control characters and spaces into question marks.
-JQ_COLUMNS='def without_codes_below($lowest; $replacement): tostring | explode | map(if . < $lowest then $replacement else . end) | implode;
-  def as_word: without_codes_below(33; "?" | explode[0]); def as_line: without_codes_below(32; " " | explode[0]);'
-
 # The awk programs below begin with this text, and pass the column names in the variable `layout`.
 #   BEGIN         numbers the columns, and sets has_rest if the last column takes the rest of the line
 #   column(name)  returns a column's number; the name `line` gives 0, which is awk's number for the whole line

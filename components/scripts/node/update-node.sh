@@ -21,8 +21,8 @@
 # Uses node/node-rollback.sh (run_installed_kubelet, save_former_kubelet, save_former_node_files).
 # Uses node/node-smoke-test.sh (TEST_POD_SECONDS, WATCHED_SINCE, smoke_test_node), node/patches.sh (PATCHES_FOLDER, has_kubelet_patch).
 # Uses node/restart-kubelet.sh (change_kubelet, restart_kubelet), node/servers.sh (server_in, set_server).
-# Uses os/debian.sh (KUBELET_ARGUMENTS_FILE), turns/drain.sh (drain_this_node, is_drained).
-# Uses turns/served-ports.sh (close_served_ports, open_served_ports), turns/turn-record.sh (RETURNED_FILTER, patch_turn, return_this_node).
+# Uses os/debian.sh (KUBELET_ARGUMENTS_FILE), turns/own-drain.sh (drain_this_node, is_drained).
+# Uses turns/served-ports.sh (close_served_ports, open_served_ports), turns/turn-record.sh (return_this_node, try_to_return_node).
 # Reads the parameters CLIENT_ENVIRONMENT, CONTAINERD_PACKAGE.
 
 # In these checkpoints, the kubelet's CPU and memory managers remember what they have given to containers. The kubelet refuses to start if
@@ -41,8 +41,8 @@ start_node() {
 uncordon_unless_half_changed() {
   # The forwarded ports open in any case, because the load balancers' health checks notice if the node does not serve them.
   open_served_ports
-  # FORMER_MANIFESTS is the counterpart of FORMER_NODE_FILES for static pods. RETURNED_FILTER records the node as back in service.
-  if [[ ! -d $FORMER_NODE_FILES && ! -d $FORMER_MANIFESTS ]]; then patch_turn "$HOST_NAME" "$RETURNED_FILTER"; fi
+  # FORMER_MANIFESTS is the counterpart of FORMER_NODE_FILES for static pods.
+  if [[ ! -d $FORMER_NODE_FILES && ! -d $FORMER_MANIFESTS ]]; then try_to_return_node "$HOST_NAME"; fi
 }
 
 # update_node: drains the node if necessary, applies the change, and returns the node to service.

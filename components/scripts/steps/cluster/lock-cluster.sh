@@ -7,7 +7,7 @@
 # - `members` prints `member NAME ADDRESS` for each recorded node, or on the host of an external etcd for each of its recorded members.
 # Uses api/kube.sh (own_api_server), cluster/cluster-lock.sh (LEASE_CREDENTIAL, ask_own_api, end_cluster_lock, take_cluster_lock).
 # Uses etcd/etcdctl.sh (recorded_etcd_members), host/maintenance.sh (IN_MAINTENANCE, REBOOTING), lib/lock.sh (HOST_LOCK).
-# Uses lib/paths.sh (ETCD_MEMBER), lib/records.sh (except, pick), turns/turn-record.sh (TURN_OF_NODE).
+# Uses lib/paths.sh (ETCD_MEMBER), lib/records.sh (except, pick), turns/turn-record.jq (JQ_TURN_RECORD).
 : "${HOST_NAME:?}" "${ACTION:?}" "${HOLDER:?}" "${LEASE_SECONDS:?}"
 
 main() {
@@ -45,5 +45,5 @@ look_for_work() {
   # A control plane node, which alone has this kubeconfig, also reports the Nodes whose turn has not ended (turns/turn-record.sh).
   [[ -f $LEASE_CREDENTIAL ]] || return 0
   ask_own_api get --raw /api/v1/nodes |
-    jq -r "$TURN_OF_NODE"' .items[] | select(turn | . and .kind != "returned") | ["out", .metadata.name, turn.by] | @tsv' 2>/dev/null || true
+    jq -r "$JQ_TURN_RECORD"' .items[] | select(turn | . and .kind != "returned") | ["out", .metadata.name, turn.by] | @tsv' 2>/dev/null || true
 }

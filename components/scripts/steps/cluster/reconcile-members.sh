@@ -13,18 +13,18 @@
 # Uses api/cluster-record.sh (cluster_record, unconfirmed_members, write_cluster_record), api/kube.sh (kube).
 # Uses api/leases.sh (has_running_kubelet), api/nodes.sh (delete_node, node_states, nodes_down), cluster/node-dns.sh (NODE_DNS_LABEL).
 # Uses control-plane/join-control-plane.sh (CONTROL_PLANE_TAINT, EXCLUDING_LABEL, mark_node_dedicated), etcd/etcdctl.sh (remove_members_at).
-# Uses etcd/stacked-etcd.sh (find_stacked_etcd), lib/commands.sh (RUN_AGAIN, repair_advice, run_logged).
+# Uses etcd/stacked-etcd.sh (find_stacked_etcd), lib/columns.jq (JQ_COLUMNS), lib/commands.sh (RUN_AGAIN, repair_advice, run_logged).
 # Uses lib/lib.sh (LOG, as_number, die, note), lib/members.sh (refuse_unknown_members, removed_members).
-# Uses lib/records.sh (JQ_COLUMNS, among, except, index_by_name, pick), lib/wait.sh (show_progress, wait_until).
-# Uses network/cilium.sh (has_own_cilium, wait_for_cilium), turns/leaving-volumes.sh (check_volumes).
-# Uses turns/turn-record.sh (TURN, TURN_OF_NODE, close_turn, cordon_node, return_node).
-# Uses turns/turn.sh (await_clearance, begin_turn, describe_turn, end_turn).
+# Uses lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (show_progress, wait_until).
+# Uses network/cilium.sh (has_own_cilium, wait_for_cilium), turns/clearance.sh (await_clearance, describe_turn).
+# Uses turns/leaving-volumes.sh (check_volumes), turns/turn-record.jq (JQ_TURN_RECORD).
+# Uses turns/turn-record.sh (TURN, close_turn, cordon_node, return_node), turns/turn-rules.sh (with_emergency).
+# Uses turns/turn.sh (begin_turn, end_turn, needs_turn).
 : "${HOST_NAME:?}" "${NODES:?}" "${CONTROL_PLANES:?}" "${ETCD_TOPOLOGY:?}" "${DRAIN_SECONDS:?}"
 : "${WORKERS_AT_ONCE:=}" "${NODES_IN_MAINTENANCE:=}" "${POOLS:=}" "${LOST_HOSTS:=}" "${RULES:=}" "${BEFORE_NODE:=}" "${AFTER_NODE:=}"
 : "${ONLY_METADATA:=}" "${REMOVED:=}"
 
-# The functions of turns/turn.sh record CALLER as the command that drains a node.
-# shellcheck disable=SC2034 # turn.sh reads them.
+# The command that the records of turns name.
 CALLER='pulumi up'
 show_progress
 # This annotation has a worker's pool and that pool's limit, as `POOL LIMIT`. It is needed when the stack file no longer has the worker.
@@ -131,7 +131,7 @@ cordon_leaving() {
   [[ -n $1 ]] || return 0
   mapfile -t names <<<"$1"
   # This waits until no application blocks the removal, and ends the step otherwise.
-  await_clearance "$(describe_turn remove "${names[@]}")"
+  await_clearance "$(describe_turn remove "${names[@]}")" "$CALLER"
   for name in "${names[@]}"; do
     LEAVING[$name]=yes
     cordon_node "$name" leaving "$CALLER"
@@ -193,11 +193,13 @@ remove_together() {
 # empty_node NAME: drains the node, in a turn of the kind `remove`. A node of FORCED_REMOVALS is drained too, because it may still run.
 # It gets the rule `emergency`, so that its applications cannot block the drain.
 empty_node() {
-  local TURN_BEGUN
-  # The function runs in a subshell, so these rules only apply to this node. begin_turn sets TURN_BEGUN.
-  [[ " $FORCED_REMOVALS " != *" $1 "* ]] || RULES='{"emergency":true}'
-  begin_turn "$1" remove
-  [[ $TURN_BEGUN == no ]] || end_turn "$1" remove
+  if [[ " $FORCED_REMOVALS " == *" $1 "* ]]; then with_emergency drain_for_removal "$1"; else drain_for_removal "$1"; fi
+}
+
+drain_for_removal() {
+  needs_turn "$1" remove || return 0
+  begin_turn "$1" remove "$CALLER"
+  end_turn "$1" remove "$CALLER"
 }
 
 # remove_member NAME ADDRESS ROLE: removes the node from etcd, from Kubernetes and from the cluster's record.
@@ -230,9 +232,9 @@ apply_metadata() {
 # read_annotations: fills ANNOTATIONS with one request.
 read_annotations() {
   local lines node key value
-  # The jq function `turn` (TURN_OF_NODE) gives the checked record of a Node's turn, which replaces the raw annotation. `as_line`
+  # The jq function `turn` gives the checked record of a Node's turn, which replaces the raw annotation. `as_line`
   # (JQ_COLUMNS) keeps a value from beginning another line.
-  lines=$(kube get nodes -o json | jq -r --arg turn "$TURN" "$JQ_COLUMNS $TURN_OF_NODE"'.items[]
+  lines=$(kube get nodes -o json | jq -r --arg turn "$TURN" "$JQ_COLUMNS $JQ_TURN_RECORD"'.items[]
     | "\(.metadata.name) \(.metadata.annotations + {($turn): turn} | to_entries[] | select(.key | startswith("kubeadm-ha/")) | "\(.key) \(.value | as_line)")"')
   while read -r node key value; do
     ANNOTATIONS["$node $key"]=$value

@@ -1,7 +1,8 @@
 # Takes the node NODE out of service before `kubeadm-ha convert` changes it, if the other API servers are ready. That begins the node's turn
 # (turns/turn.sh), and end-conversion-turn ends it. The step runs on a control plane node.
 # KIND is the kind of turn, such as `drain`. DRAIN_SECONDS and RULES, the user's rules for applications, are for begin_turn.
-# Uses api/kube.sh (ADMIN_CONF), conversion/conversion.sh (await_api_servers), lib/wait.sh (show_progress), turns/turn.sh (begin_turn).
+# Uses api/kube.sh (ADMIN_CONF), conversion/conversion.sh (await_api_servers), lib/wait.sh (show_progress).
+# Uses turns/turn.sh (begin_turn, needs_turn).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${API_SERVERS?}" "${DRAIN_SECONDS:?}" "${RULES:=}"
 # `kube` uses the administrator's kubeconfig here, and long waits are shown to the user.
 # shellcheck disable=SC2034 # The shared scripts read them.
@@ -10,5 +11,5 @@ show_progress
 
 main() {
   await_api_servers "$API_SERVERS"
-  begin_turn "$NODE" "$KIND"
+  if needs_turn "$NODE" "$KIND"; then begin_turn "$NODE" "$KIND" 'kubeadm-ha convert'; fi
 }

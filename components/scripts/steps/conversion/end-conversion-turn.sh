@@ -12,5 +12,5 @@ show_progress
 main() {
   await_api_servers "$API_SERVERS"
   wait_until 120 "$NODE to be Ready" node_ready "$NODE" || die "$NODE is not Ready" "see \`kubectl describe node $NODE\`, then $RUN_AGAIN"
-  end_turn "$NODE" "$KIND"
+  end_turn "$NODE" "$KIND" 'kubeadm-ha convert'
 }

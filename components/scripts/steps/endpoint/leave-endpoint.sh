@@ -3,8 +3,8 @@
 # give the previous endpoint up while pods depend on it (components/plan/endpoint.ts).
 # FORMER_PATTERN is a regular expression that finds the previous endpoint in a text. It is empty if only the load balancers have moved.
 # FORMER_ADDRESSES are the addresses at which only the previous load balancers answer.
-# Uses api/kube.sh (kube), api/nodes.sh (nodes_down), lib/commands.sh (RUN_AGAIN), lib/lib.sh (LOG, as_number, die, not_checked, warn).
-# Uses lib/records.sh (JQ_COLUMNS), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
+# Uses api/kube.sh (kube), api/nodes.sh (nodes_down), lib/columns.jq (JQ_COLUMNS), lib/commands.sh (RUN_AGAIN).
+# Uses lib/lib.sh (LOG, as_number, die, not_checked, warn), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
 # Uses network/pod-networks.sh (INSTALLS_CNI, network_daemons), turns/survey.sh (pages_of).
 : "${HOST_NAME:?}" "${ENDPOINT:?}" "${FORMER_ENDPOINT:?}" "${FORMER_PATTERN?}" "${FORMER_ADDRESSES?}"
 

@@ -3,7 +3,7 @@
 # these:
 # - `check` prints the pods that the taint would free, as NAMESPACE/NAME.
 # - `begin` sets the taint, and `end` removes it.
-# Uses api/kube.sh (kube), api/leases.sh (readiness_of), cluster/readings.sh (STUCK_POD), lib/lib.sh (WITHOUT_LOCK, die).
+# Uses api/kube.sh (kube), api/leases.sh (readiness_of), cluster/stuck-pods.jq (JQ_STUCK_PODS), lib/lib.sh (WITHOUT_LOCK, die).
 # Uses lib/ports.sh (is_silent).
 : "${HOST_NAME:?}" "${ACTION:?}" "${NODE:?}" "${NODE_ADDRESS:?}"
 
@@ -17,8 +17,7 @@ main() {
   case $ACTION in
     check)
       refuse_living_node
-      # STUCK_POD selects the pods of StatefulSets, and the pods with a volume (cluster/readings.sh).
-      kube get pods -A --field-selector "spec.nodeName=$NODE" -o json | jq -r "$STUCK_POD"'.items[] | stuck_pod | .name'
+      kube get pods -A --field-selector "spec.nodeName=$NODE" -o json | jq -r "$JQ_STUCK_PODS"'.items[] | stuck_pod | .name'
       ;;
     begin)
       refuse_living_node

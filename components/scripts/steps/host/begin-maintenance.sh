@@ -15,13 +15,11 @@
 # Uses host/service-updates.sh (find_held_updates, find_outdated_services, restart_one_by_one), lib/commands.sh (RUN_AGAIN, run_logged).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (at_end, die), lib/ports.sh (tcp_open).
 # Uses lib/wait.sh (wait_until), os/debian-updates.sh (finish_interrupted_updates, install_updates, install_updates_of, reboot_needed).
-# Uses turns/drain.sh (drain_this_node), turns/served-ports.sh (close_served_ports).
+# Uses turns/own-drain.sh (drain_this_node), turns/served-ports.sh (close_served_ports).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${PACKAGES:?}" "${REBOOT:?}" "${DRAIN_SECONDS:?}" "${MEMBERS?}" "${VIRTUAL_IP?}"
 : "${PORT:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}" "${SERVED_PORTS:=}"
 
-# The shared functions end their advice with RUN_AGAIN, and record CALLER as the command that has cordoned the node.
 RUN_AGAIN=$RUN_MAINTENANCE_AGAIN
-CALLER='kubeadm-ha maintenance'
 
 main() {
   # Normally a step flushes the disks when it ends. Here the reboot could cut the connection meanwhile, so this step flushes earlier.
@@ -33,7 +31,7 @@ main() {
   # This file says that the host is out of service.
   write_if_changed "$IN_MAINTENANCE" 0600 "reboot=$REBOOT"
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then
-    drain_this_node
+    drain_this_node 'kubeadm-ha maintenance'
     close_served_ports
   fi
   if [[ -n $VIRTUAL_IP ]]; then release_virtual_ip; fi

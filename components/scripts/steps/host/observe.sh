@@ -8,11 +8,9 @@
 #   apt's last list of updates. As the only part, as on a worker, it gives apt three seconds, and adds the time, disks and certificates.
 # - `kubelet`, as the only part, says how often the kubelet has crashed. `volumes`, as the only part, lists the largest local volumes.
 # BACKEND names the API servers' backend in HAProxy's statistics, and is empty without HAProxy. NODE_NAMES are the nodes whose kubelets are
-# asked. NETWORK_PODS selects the pods of the user's own pod network, with one query for read_system_pods on each line.
-# Uses addons/ingress.sh (read_ingress_certificates, read_unsafe_ingresses), api/kube.sh (api_answers), api/read-lists.sh (read_together).
-# Uses cluster/node-events.sh (read_silences), cluster/pod-paths.sh (read_pod_paths).
-# Uses cluster/readings.sh (read_key_replacement, read_kubelet_starts, read_kubelets, read_leases, read_local_claims, read_nodes).
-# Uses cluster/readings.sh (read_system_pods, read_unapproved, read_unavailable_apis, read_volume_moves, read_waiting_pods).
+# asked. NETWORK_PODS selects the pods of the user's own pod network, with one query for fetch_system_pods on each line.
+# Uses addons/ingress.sh (read_ingress_certificates, read_unsafe_ingresses), api/kube.sh (api_answers).
+# Uses cluster/pod-paths.sh (read_pod_paths), cluster/readings.sh (read_cluster_lists, read_key_replacement, read_kubelets, read_nodes).
 # Uses containerd/containerd-version.sh (CONTAINERD_TOML), containerd/drop-ins.sh (drop_in_problem).
 # Uses control-plane/certificate-dates.sh (stale_components), control-plane/running-pods.sh (second_manifests).
 # Uses etcd/etcd-disk.sh (read_etcd_disk), etcd/etcdctl.sh (etcdctl_at, host_of), etcd/snapshots.sh (backup_records, newest_record).
@@ -76,26 +74,11 @@ volume_disk() {
 
 # kubernetes: reports what the API lists, whether the kubelets answer, and whether this host reaches the pods of the other nodes.
 kubernetes() {
-  cat <(read_together cluster_lists) <(read_kubelets "$NODE_NAMES") <(read_pod_paths)
+  cat <(read_cluster_lists "$NETWORK_PODS" "$VOLUMES_DIRECTORY") <(read_kubelets "$NODE_NAMES") <(read_pod_paths)
 }
 
 ingresses() {
   cat <(read_unsafe_ingresses) <(read_ingress_certificates "$DEFAULT_CERTIFICATE")
-}
-
-# cluster_lists: names the lists of the API to read (cluster/readings.sh). read_together calls this, and fetches them at the same time.
-cluster_lists() {
-  local lists
-  mapfile -t lists < <(grep . <<<"$NETWORK_PODS" || true)
-  read_leases
-  read_system_pods "${lists[@]}"
-  read_waiting_pods
-  read_kubelet_starts
-  read_silences
-  read_unapproved
-  read_unavailable_apis
-  read_volume_moves
-  [[ -z $VOLUMES_DIRECTORY ]] || read_local_claims
 }
 
 # slow READING: reports that a reading has timed out.

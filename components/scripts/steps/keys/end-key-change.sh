@@ -8,7 +8,8 @@
 # Uses addons/manifests.sh (OWNER_ANNOTATION), api/cluster-record.sh (cluster_record, write_cluster_record), api/kube.sh (kube).
 # Uses cluster/node-dns.sh (NODE_DNS_NAME), control-plane/failover-server.sh (CHOSEN_SERVER_FILE), lib/commands.sh (RUN_AGAIN, run_logged).
 # Uses lib/lib.sh (LOG, die, not_checked, note, warn), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
-# Uses network/pod-networks.sh (INSTALLS_CNI, network_daemons), turns/survey.sh (ask_survey, survey), turns/turn.sh (old_key_cutoff_time).
+# Uses network/pod-networks.sh (INSTALLS_CNI, network_daemons), turns/clearance.sh (old_key_cutoff_time).
+# Uses turns/survey.sh (ask_survey, survey, survey_pods_in).
 : "${HOST_NAME:?}" "${KEYS_STAGE:?}" "${PHASE:?}" "${REPLACED?}" "${PODS_DEPEND_ON?}"
 
 main() {
@@ -47,7 +48,7 @@ has_fewer_pods_with_old_keys() {
   # `survey` reads the nodes and pods, and ask_survey runs a jq filter on them as $cluster. A pod's `tokenSince` is the start of its oldest
   # container, or null if it has no token for the API. `ending` means that it is being deleted.
   # shellcheck disable=SC2016 # These variables are jq's.
-  NAMESPACES=${1%/*} survey nodes pods && old=$(ask_survey '$cluster.ofApplication[$daemon][]?
+  survey nodes && survey_pods_in "${1%/*}" && old=$(ask_survey '$cluster.ofApplication[$daemon][]?
     | select(.tokenSince and .tokenSince < $before and .created < $before and (.ending | not) and $cluster.nodes[.node].ready).node' \
     --arg daemon "${1%/*}/DaemonSet.apps/${1#*/}" --arg before "$2") || return 1
   count=$(wc -w <<<"$old")
