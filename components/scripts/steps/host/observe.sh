@@ -8,22 +8,7 @@
 #   apt's last list of updates. As the only part, as on a worker, it gives apt three seconds, and adds the time, disks and certificates.
 # - `kubelet`, as the only part, says how often the kubelet has crashed. `volumes`, as the only part, lists the largest local volumes.
 # BACKEND names the API servers' backend in HAProxy's statistics, and is empty without HAProxy. NODE_NAMES are the nodes whose kubelets are
-# asked. NETWORK_PODS selects the pods of the user's own pod network, with one query for read_system_pods on each line.
-# Uses addons/ingress.sh (read_ingress_certificates, read_unsafe_ingresses), api/kube.sh (api_answers), api/read-lists.sh (read_together).
-# Uses cluster/node-events.sh (read_silences), cluster/pod-paths.sh (read_pod_paths).
-# Uses cluster/readings.sh (read_key_replacement, read_kubelet_starts, read_kubelets, read_leases, read_local_claims, read_nodes).
-# Uses cluster/readings.sh (read_system_pods, read_unapproved, read_unavailable_apis, read_volume_moves, read_waiting_pods).
-# Uses containerd/containerd-version.sh (CONTAINERD_TOML), containerd/drop-ins.sh (drop_in_problem).
-# Uses control-plane/certificate-dates.sh (stale_components), control-plane/running-pods.sh (second_manifests).
-# Uses etcd/etcd-disk.sh (read_etcd_disk), etcd/etcdctl.sh (etcdctl_at, host_of, limit_etcdctl).
-# Uses etcd/snapshots.sh (backup_records, newest_record), etcd/voters.sh (lost_voters), guard/guards.sh (stopped_guards, taken_out).
-# Uses host/firewall.sh (firewall_is_missing).
-# Uses host/host-readings.sh (keepalived_in_fault, lacks_vrrp_socket, read_certificate_dates, read_disks, read_stood_down, read_time).
-# Uses host/host-readings.sh (read_volume_directories), host/local-volumes.sh (read_largest_volumes, read_volume_disk).
-# Uses host/maintenance.sh (IN_MAINTENANCE, is_step_running, json_list), host/service-updates.sh (outdated_services).
-# Uses host/traces.sh (read_changes, read_link, read_take_outs), lib/lib.sh (LIBRARY, LOG, PKI, WITHOUT_LOCK, owner).
-# Uses lib/ports.sh (has_address, tcp_open), load-balancer/backends.sh (server_states), load-balancer/forwarded-ports.sh (read_ports).
-# Uses os/debian-updates.sh (exempted_updates, reboot_needed).
+# asked. NETWORK_PODS selects the pods of the user's own pod network, with one query for fetch_system_pods on each line.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
 : "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${DEFAULT_CERTIFICATE:=}" "${ETCD_ENDPOINTS:=}" "${VOLUMES_DIRECTORY:=}"
 READ_SECONDS=${READ_SECONDS:-2}
@@ -78,26 +63,11 @@ volume_disk() {
 
 # kubernetes: reports what the API lists, whether the kubelets answer, and whether this host reaches the pods of the other nodes.
 kubernetes() {
-  cat <(read_together cluster_lists) <(read_kubelets "$NODE_NAMES") <(read_pod_paths)
+  cat <(read_cluster_lists "$NETWORK_PODS" "$VOLUMES_DIRECTORY") <(read_kubelets "$NODE_NAMES") <(read_pod_paths)
 }
 
 ingresses() {
   cat <(read_unsafe_ingresses) <(read_ingress_certificates "$DEFAULT_CERTIFICATE")
-}
-
-# cluster_lists: names the lists of the API to read (cluster/readings.sh). read_together calls this, and fetches them at the same time.
-cluster_lists() {
-  local lists
-  mapfile -t lists < <(grep . <<<"$NETWORK_PODS" || true)
-  read_leases
-  read_system_pods "${lists[@]}"
-  read_waiting_pods
-  read_kubelet_starts
-  read_silences
-  read_unapproved
-  read_unavailable_apis
-  read_volume_moves
-  [[ -z $VOLUMES_DIRECTORY ]] || read_local_claims
 }
 
 # slow READING: reports that a reading has timed out.
