@@ -9,10 +9,10 @@ const withoutAdoption =
   "is_adoptee() {\nfalse\n}\nhas_changed_since_adopt() {\nfalse\n}\nadvice_for_changed_host() {\n:\n}\n";
 
 /**
- * Matches a call that a parameter can switch off: `[[ -z $NAME ]] || function` or `[[ $NAME == word ]] || function`, perhaps with one
- * argument. The groups are NAME of the first form, and NAME and the word of the second form.
+ * Matches a call that a parameter can switch off: `[[ -z $NAME ]] || function` or `[[ $NAME == word ]] || function`, perhaps with variables
+ * as arguments. The groups are NAME of the first form, and NAME and the word of the second form.
  */
-const guardedCall = /^ +\[\[ (?:-z \$(\w+)|\$(\w+) == (\w+)) \]\] \|\| \w+(?: (?:<<<)?"\$\w+")?$/gm;
+const guardedCall = /^ +\[\[ (?:-z \$(\w+)|\$(\w+) == (\w+)) \]\] \|\| \w+(?: (?:<<<)?"\$\w+")*$/gm;
 
 /**
  * Returns the shell text of a preflight, without the calls that it would skip with these parameters, and without the functions that

@@ -78,7 +78,7 @@ async function bootHost(system: System): Promise<void> {
 function onHost(version: string, text: string): Promise<string> {
   const program = `HOST_NAME=w1 CLUSTER_ID=c1 APT_SOURCE= PROXY_EXCEPTIONS=localhost
 KUBERNETES_VERSION=${version} KUBERNETES_REPOSITORY=${kubernetesRepository(version)}
-CONTAINERD_PACKAGE=containerd LOWEST_CONTAINERD= PACKAGES=kubernetes-cni SERVICES=
+CONTAINERD_PACKAGE=containerd LOWEST_CONTAINERD= PACKAGES=kubernetes-cni
 source ${scriptsPath}/load.sh ${scriptsPath}
 main() { mkdir -p $STATE; use_proxy; ${text}; }
 run_step prepare-node`;
@@ -137,7 +137,7 @@ describe.each([
   (_, __, system, version, single, complaint) => {
     it("a host installs Kubernetes, and its own updates pass after a release", async () => {
       await bootHost(system);
-      expect(await packagesAfter(version, "install_kubernetes")).toEqual(packagesOf(version));
+      expect(await packagesAfter(version, "install_kubernetes '' containerd '' ''")).toEqual(packagesOf(version));
 
       const update = "rm -r /var/lib/apt/lists; apt-get update --error-on=any";
       const fresh = fs.readFileSync(path.join(folder, "root", keyring));
@@ -160,10 +160,10 @@ describe.each([
 
 it("a member of version 1.0.0 upgrades across the renewal, and keeps the CNI plugins that its kubelet drops", async () => {
   await bootHost(debian12);
-  await onHost("1.37.4", "PACKAGES=curl install_kubernetes; echo c1 >$JOINED_FILE");
+  await onHost("1.37.4", "PACKAGES=curl install_kubernetes '' containerd '' ''; echo c1 >$JOINED_FILE");
   write(`root${keyring}`, keyOf("expired"));
   const upgrade =
-    "install_kubernetes; install_downloads $KUBELET_PACKAGES; apt-get -y autoremove >&2";
+    "install_kubernetes '' containerd '' ''; install_downloads $KUBELET_PACKAGES; apt-get -y autoremove >&2";
   expect(await packagesAfter("1.40.0", upgrade)).toEqual(packagesOf("1.40.0"));
 });
 

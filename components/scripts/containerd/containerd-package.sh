@@ -1,6 +1,6 @@
 # Moves a node between the two packages of containerd: the distribution's `containerd` and Docker's `containerd.io`, which cannot be
 # installed side by side. The preparation only downloads the wanted package. The node's update installs it, and goes back if the node fails.
-# CONTAINERD_PACKAGE is the wanted package. FAULT is a global variable with the reason why the last check or installation has failed.
+# CONTAINERD_PACKAGE is the wanted package.
 # Uses containerd/containerd-version.sh (CONTAINERD_TOML, containerd_version), containerd/containerd.sh (restart_containerd).
 # Uses host/membership.sh (joined_before), lib/baseline.sh (add_to_baseline, drop_from_baseline, without_baseline).
 # Uses lib/commands.sh (RUN_AGAIN, error_lines, run_logged, unmask), lib/fault.sh (FAULT, fault), lib/files.sh (write_if_changed).
@@ -52,12 +52,16 @@ containerd_change_is_pending() {
   [[ -e $RUNTIME_DOWNLOADS/for-$CONTAINERD_PACKAGE ]]
 }
 
+# pending_containerd_package: prints the wanted package while its change is pending, and else nothing.
+pending_containerd_package() {
+  if containerd_change_is_pending; then printf %s "$CONTAINERD_PACKAGE"; fi
+}
+
 # install_downloaded_containerd new|former: installs the downloads, or sets FAULT and fails. Containers keep running, and the caller
 # restarts containerd.
 install_downloaded_containerd() {
   local text
   if ! replace_with_downloads "$RUNTIME_DOWNLOADS/$1" >>"$LOG" 2>&1; then
-    # `fault` sets FAULT, and always fails.
     fault "the package cannot be installed: $(tail -n 40 "$LOG" | error_lines | tail -n 3 | cut -c 1-300 | paste -sd ' ')" || return 1
   fi
   # apt has removed the replaced package, but has not purged it. A purge disables containerd's service, and may delete its configuration. So
@@ -69,16 +73,23 @@ install_downloaded_containerd() {
   run_logged systemctl enable containerd
 }
 
+# undo_containerd_change WHY: installs the previous package again if a change is pending, or ends the step. WHY is the node's fault.
+undo_containerd_change() {
+  if containerd_change_is_pending && ! install_downloaded_containerd former; then
+    die "the node does not work with the package $CONTAINERD_PACKAGE: $1"$'\n'"    and it cannot roll back to the previous package: $FAULT" \
+      "install the packages of $RUNTIME_DOWNLOADS/former on this host, then $RUN_AGAIN; the next nodes were not changed"
+  fi
+}
+
 # resume_containerd_change: finishes a change that was interrupted after the old package was removed, and before the new one was installed.
 resume_containerd_change() {
   containerd_change_is_pending || return 0
-  [[ -n $(missing_packages "$(present_containerd)") ]] || return 0
+  [[ -n $(missing_packages "$(present_containerd "$CONTAINERD_PACKAGE")") ]] || return 0
   install_downloaded_containerd new || die "$FAULT"
   restart_containerd
 }
 
-# end_containerd_change: deletes the downloads. In OUR_PACKAGES, the file that lists what the teardown removes, the new packages take the
-# place of the previous ones.
+# end_containerd_change: deletes the downloads. In OUR_PACKAGES, the new packages take the place of the previous ones.
 end_containerd_change() {
   local ours
   ours=$(grep -svxFf <(downloaded_names "$RUNTIME_DOWNLOADS/former") "$OUR_PACKAGES") || true

@@ -12,7 +12,6 @@ CONTAINERD_LIMITS=$CONTAINERD_UNIT/kubeadm-ha-limits.conf
 # wait for its disk, and first runs follow_containerd_version. That converts config.toml if a system update has installed a containerd that
 # needs another format. The hyphen in `ExecStartPre=-` lets containerd start even if that command fails.
 configure_containerd_start() {
-  # DROP_INS is containerd's own directory, /etc/containerd/conf.d.
   mkdir -p "$DROP_INS"
   # Earlier releases wrote this drop-in, which could keep containerd from starting.
   rm -f "$CONTAINERD_UNIT/kubeadm-ha-guard.conf"
@@ -25,7 +24,7 @@ ExecStartPre=-/bin/bash -c 'source $SCRIPTS/shared/containerd-version.sh && foll
 
 # containerd_root: prints the directory with containerd's images and metadata: the setting `root` of config.toml, or else the default.
 containerd_root() {
-  # toml_lines prints each setting as `key=value`. The dot in the pattern skips the opening quote.
+  # The dot in the pattern skips the opening quote.
   toml_lines <"$CONTAINERD_TOML" | sed -nE 's/^root=.([^"'\'']+).*/\1/p' | grep . || echo /var/lib/containerd
 }
 

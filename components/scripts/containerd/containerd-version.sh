@@ -1,7 +1,6 @@
 # Keeps config.toml in the format version (2, 3 or 4) that the installed containerd needs. A system update may install another containerd,
 # so containerd's service runs follow_containerd_version before each start, without our other scripts. containerd starts even if that fails.
 # We switch between prepared copies, because `containerd config migrate` would write out every default, and merge the drop-ins.
-# Reads the parameters CONTAINERD_2_CONFIG, CONTAINERD_CONFIG.
 
 CONTAINERD_TOML=/etc/containerd/config.toml
 DROP_INS=/etc/containerd/conf.d
@@ -24,10 +23,10 @@ config_version() {
   esac
 }
 
-# config_in_version VERSION: prints the wanted configuration in that format. The parameter CONTAINERD_CONFIG has format 2, for containerd 1.
-# CONTAINERD_2_CONFIG has format 3, for containerd 2. For the settings that we write, format 4 only differs from 3 in the line `version`.
+# config_in_version VERSION TEXT-2 TEXT-3: prints a configuration in that format, from its texts in format 2, for containerd 1, and in
+# format 3, for containerd 2. For the settings that we write, format 4 only differs from 3 in the line `version`.
 config_in_version() {
-  if [[ $1 == 2 ]]; then printf '%s\n' "$CONTAINERD_CONFIG"; else printf '%s\n' "${CONTAINERD_2_CONFIG/version = 3/version = $1}"; fi
+  if [[ $1 == 2 ]]; then printf '%s\n' "$2"; else printf '%s\n' "${3/version = 3/version = $1}"; fi
 }
 
 # has_only_old_drop_ins: succeeds if the drop-ins with CRI settings are written for containerd 1. containerd 2.0 to 2.2 convert the

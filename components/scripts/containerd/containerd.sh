@@ -1,34 +1,20 @@
 # Writes containerd's configuration when a node is prepared, restarts containerd if needed, and checks that it serves the kubelet.
 # All nodes are prepared at once. So a node that has joined and works does not get new settings here, but later in its step `update`.
-#
-# CONTAINERD_TOML is containerd's config.toml. That file has three format versions, 2 to 4, and the installed containerd decides which one
-# is needed. So each directory in CONFIG_VERSIONS keeps one configuration in all three, as 2.toml, 3.toml and 4.toml.
 # There are two kinds of drop-ins: containerd's own in the directory DROP_INS, and those of its systemd unit.
 # Uses containerd/containerd-service.sh (configure_containerd_service, configure_containerd_start, limit_open_files).
 # Uses containerd/containerd-version.sh (CONFIG_VERSIONS, CONTAINERD_TOML, DROP_INS, config_in_version, config_version, toml_keys).
 # Uses containerd/containerd-version.sh (toml_settings, versions_of), containerd/drop-ins.sh (drop_in_problem).
-# Uses containerd/images.sh (kubeadm_images), containerd/registry-files.sh (CERTS_D, is_our_registry_file).
-# Uses host/membership.sh (joined_before), host/service-errors.sh (containerd_error).
+# Uses containerd/images.sh (wanted_pause_image), host/adoptee.sh (is_listed_for_adoption), host/membership.sh (joined_before).
+# Uses host/service-errors.sh (containerd_error).
 # Uses lib/baseline.sh (add_service_to_baseline, add_text_to_baseline, add_to_baseline, without_baseline).
 # Uses lib/commands.sh (RUN_AGAIN, run_logged, unmask), lib/files.sh (is_ours, keep_original, write_file, write_if_changed).
 # Uses lib/flush.sh (end_work), lib/lib.sh (LOG, STATE, die), lib/paths.sh (OUR_KEYS), lib/wait.sh (wait_until).
-# Reads the parameters ADOPT, CONTAINERD_2_CONFIG, CONTAINERD_CONFIG, REGISTRY_MIRROR, SANDBOX_IMAGE.
+# Reads the parameters CONTAINERD_2_CONFIG, CONTAINERD_CONFIG.
 
 # This file has the last configuration that worked, until containerd runs with the new one.
 FORMER_CONFIG=$STATE/containerd-former.toml
 # On a node that has joined, a new configuration waits in this file until the node's update (update-node.sh).
 WANTED_CONTAINERD_TOML=$STATE/containerd-wanted.toml
-
-# write_registry_mirror: writes the default hosts.toml for `mirror.images`, or removes it when that setting is gone. The setting
-# `registries` can write the same file, which then stays (is_our_registry_file).
-write_registry_mirror() {
-  local file=$CERTS_D/_default/hosts.toml
-  if [[ -n $REGISTRY_MIRROR ]]; then
-    write_if_changed "$file" 0644 "$REGISTRY_MIRROR"
-  elif is_ours "$file" && ! is_our_registry_file "$file"; then
-    rm -f "$file"
-  fi
-}
 
 # configure_containerd: writes config.toml and the unit's drop-ins, and restarts containerd if they have changed. If containerd rejects the
 # new configuration, the previous one is put back, and the step ends.
@@ -40,7 +26,6 @@ configure_containerd() {
   text=$(<"$versions/$(config_version).toml")
   said=$(drop_in_problem "$text")
   [[ -z $said ]] || die "$said" "correct or remove that file, then $RUN_AGAIN; containerd was not changed"
-  # The teardown puts the host's original file back.
   keep_original "$config"
   # The baseline has the wanted text, even if the file only gets it with this node's update. The next two entries make `kubeadm-ha drift`
   # look for keys that somebody else has added, and at the drop-ins.
@@ -60,23 +45,18 @@ configure_containerd() {
   if [[ ! -f $WANTED_CONTAINERD_TOML ]] && ! config_has_settings_of "$versions"/?.toml; then must_restart=yes; fi
   # The new keys are recorded before the file has them, so that the run after an interruption does not take them for the user's.
   if [[ $must_restart == yes ]]; then keys_in_all_versions >>"$OUR_KEYS"; fi
-  # write_file calls keep_former_config just before it replaces the file. It returns 1 if the file has the text already, which is no error.
   write_file "$config" 0644 keep_former_config "$config" <<<"$text" || true
-  # This drop-in makes containerd wait for its disk, and needs no restart.
   configure_containerd_start
-  # limit_open_files succeeds if it has changed the drop-in with the limit. A node that has joined only gets a new limit in its update.
-  # The drop-in belongs to the update's baseline, and not to this step's.
+  # A node that has joined only gets a new limit in its update. So the drop-in belongs to the update's baseline, and not to this step's.
   if ! joined_before && without_baseline limit_open_files; then must_restart=yes; fi
-  # configure_containerd_service sets the HTTP proxy, and also succeeds if that is a change. A node that is being adopted (ADOPT) is not
-  # restarted for it if a new configuration waits, because the node's update will restart containerd anyway.
-  if configure_containerd_service && [[ -z ${ADOPT:-} || ! -f $WANTED_CONTAINERD_TOML ]]; then must_restart=yes; fi
+  # A node that is being adopted is not restarted for a changed unit if a new configuration waits: its update restarts containerd anyway.
+  if configure_containerd_service && ! { is_listed_for_adoption && [[ -f $WANTED_CONTAINERD_TOML ]]; }; then must_restart=yes; fi
   unmask containerd.service
   # This also reloads systemd, even if the unit is enabled already.
   run_logged systemctl enable containerd
   add_service_to_baseline containerd
   if [[ $must_restart == yes ]] || ! systemctl is-active -q containerd; then restart_containerd; fi
   if wait_until 30 containerd ctr --connect-timeout 2s version && has_cri; then
-    # containerd works. The TOML keys that we have written are recorded, and end_work deletes the former configuration and the marker.
     write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <<<"$text" && keys_in_all_versions)"
     end_work "$FORMER_CONFIG" "$restart_marker"
     return
@@ -101,14 +81,13 @@ roll_containerd_config_back() {
 # directory. The directory of the configuration in use stays, because the node may have to return to that configuration.
 write_config_versions() {
   local sandbox root folder used version text
-  # The sandbox image is the pause image, which kubeadm names unless the parameter SANDBOX_IMAGE does.
-  sandbox=${SANDBOX_IMAGE:-$(kubeadm_images | sed -n '\|/pause:|p')}
+  sandbox=$(wanted_pause_image)
   # If the host's configuration sets `root`, that is kept, because its images and containers are there. sed stops at the first [table].
   root=$(sed -nE '/^\s*\[/q; s/^\s*(root\s*=)/\1/p' "$CONTAINERD_TOML" 2>>"$LOG") || true
   # The directory is named after a digest of all inputs. CONTAINERD_CONFIG and CONTAINERD_2_CONFIG are the texts for containerd 1 and 2.
   folder=$CONFIG_VERSIONS/$(sha256sum <<<"$root$sandbox$CONTAINERD_CONFIG$CONTAINERD_2_CONFIG" | cut -c 1-16)
   for version in 2 3 4; do
-    text=$(config_in_version "$version")
+    text=$(config_in_version "$version" "$CONTAINERD_CONFIG" "$CONTAINERD_2_CONFIG")
     write_if_changed "$folder/$version.toml" 0600 "${root:+$root$'\n'}${text//@SANDBOX_IMAGE@/$sandbox}"
   done
   # `used` is the directory of the configuration that config.toml has now. All directories but that one and the new one are deleted.
@@ -141,15 +120,15 @@ refuse_lost_settings() {
   local lost
   [[ -f $CONTAINERD_TOML ]] || return 0
   is_ours "$CONTAINERD_TOML" || joined_before || return 0
-  lost=$(lost_settings)
+  lost=$(lost_settings "$CONTAINERD_CONFIG")
   [[ -n $lost ]] || return 0
   die "$CONTAINERD_TOML has settings that are not in the stack file and would be lost: ${lost//$'\n'/, }" \
     "add them to containerd.settings, or move them to a file in $DROP_INS (kubeadm-ha/docs/configure/containerd.md), or delete them, then $RUN_AGAIN"
 }
 
-# lost_settings: prints the keys in containerd's configuration that are not ours.
+# lost_settings WANTED-TEXT: prints the keys in containerd's configuration that are neither in the text nor recorded as ours.
 lost_settings() {
-  toml_keys <"$CONTAINERD_TOML" | grep -vxFf <(toml_keys <<<"$CONTAINERD_CONFIG" && echo root && cat "$OUR_KEYS" 2>>"$LOG") || true
+  toml_keys <"$CONTAINERD_TOML" | grep -vxFf <(toml_keys <<<"$1" && echo root && cat "$OUR_KEYS" 2>>"$LOG") || true
 }
 
 # keep_former_config FILE: keeps the last configuration that worked. After an interrupted run the copy exists, and is not replaced.

@@ -2,8 +2,11 @@
 # Uses containerd/containerd-service.sh (containerd_root), containerd/containerd-version.sh (containerd_version).
 # Uses containerd/registry-client.sh (ask_registry, token_in_answer, token_service).
 # Uses containerd/registry-files.sh (CERTS_D, KUBELET_LOGINS, is_our_registry_file), lib/baseline.sh (BASELINES).
-# Uses lib/commands.sh (RUN_AGAIN, run_or_die), lib/flush.sh (flush_to_disk), lib/lib.sh (LOG), os/debian.sh (MIRROR_ADVICE).
+# Uses lib/commands.sh (RUN_AGAIN, run_or_die), lib/flush.sh (flush_to_disk), lib/lib.sh (LOG), os/debian-advice.sh (MIRROR_ADVICE).
 # Reads the parameters IMAGES, KUBEADM_CONFIG, KUBEADM_IMAGES, REGISTRY_MIRROR, SANDBOX_IMAGE.
+
+# The answer of kubeadm_images, once remember_images has cached it.
+LISTED_IMAGES=''
 
 # pull_images: pulls each wanted image that containerd does not have yet.
 pull_images() {
@@ -49,21 +52,20 @@ pull_with() {
 # arguments, where `ps` shows it. So this function fetches the token with the kubelet's login, and gives it to ctr in a temporary copy of
 # the registry's hosts.toml.
 pull_with_token() {
-  local registry=${1%%/*} path=${1#*/} copy=/run/kubeadm-ha/certs.d folder login ca hosts service token code=0
-  # KUBELET_LOGINS is the kubelet's file of registry logins. It only counts if we have written it, for the setting `registries`.
+  local registry=${1%%/*} path=${1#*/} copy=/run/kubeadm-ha/certs.d folder login ca hosts answer service token code=0
+  # The kubelet's file of logins only counts if we have written it, for the setting `registries`.
   is_our_registry_file "$KUBELET_LOGINS" || return 1
   login=$(jq -er --arg registry "$registry" '.auths[$registry].auth' "$KUBELET_LOGINS") || return 1
   # containerd's directory for `host:5000` is called `host_5000_`.
   folder=$CERTS_D/$(sed -E 's/:(.*)/_\1_/' <<<"$registry")
   hosts=$(<"$folder/hosts.toml")
   ca=$(cat "$folder/kubeadm-ha-ca.crt" 2>/dev/null) || true
-  # The first request learns the address of the token service, and the second gets the token. ask_registry leaves each response in the
-  # variable ANSWER, from which token_service and token_in_answer read.
-  ask_registry "$(sed -nE 's/^server = "(.*)"$/\1/p' <<<"$hosts")/v2/" "$ca"
-  service=$(token_service)
+  # The first request learns the address of the token service, and the second gets the token.
+  answer=$(ask_registry "$(sed -nE 's/^server = "(.*)"$/\1/p' <<<"$hosts")/v2/" "$ca")
+  service=$(token_service "$answer")
   [[ $service == https://* ]] || return 1
-  ask_registry "$service&scope=repository:${path%%[:@]*}:pull" "$ca" "Basic $login"
-  token=$(token_in_answer)
+  answer=$(ask_registry "$service&scope=repository:${path%%[:@]*}:pull" "$ca" "Basic $login")
+  token=$(token_in_answer "$answer")
   [[ -n $token ]] || return 1
   # In the copy, the token takes the place of the login. ctr uses the directory `_default` for any registry.
   install -D -m 0600 /dev/stdin "$copy/_default/hosts.toml" <<<"${hosts//"Basic $login"/Bearer $token}"
@@ -80,9 +82,13 @@ wanted_images() {
   [[ -z $IMAGES ]] || printf '%s\n' "$IMAGES"
 }
 
-# kubeadm_images: prints the images that kubeadm needs for KUBEADM_CONFIG. LISTED_IMAGES is the cache that remember_images fills.
+wanted_pause_image() {
+  if [[ -n ${SANDBOX_IMAGE:-} ]]; then printf '%s\n' "$SANDBOX_IMAGE"; else kubeadm_images | sed -n '\|/pause:|p'; fi
+}
+
+# kubeadm_images: prints the images that kubeadm needs for KUBEADM_CONFIG.
 kubeadm_images() {
-  if [[ -n ${LISTED_IMAGES:-} ]]; then
+  if [[ -n $LISTED_IMAGES ]]; then
     printf '%s\n' "$LISTED_IMAGES"
   else
     kubeadm config images list --config /dev/stdin <<<"$KUBEADM_CONFIG" 2>>"$LOG"

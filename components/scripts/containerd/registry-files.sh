@@ -1,5 +1,5 @@
-# Recognizes and removes the files that the step configure-registries has written on a node (components/render/hosts/registries.ts).
-# Uses lib/files.sh (return_original).
+# Looks after the files for registries: those of the step configure-registries (components/render/hosts/registries.ts), and the mirror's.
+# Uses lib/files.sh (is_ours, return_original, write_if_changed).
 
 CERTS_D=/etc/containerd/certs.d
 KUBELET_LOGINS=/.docker/config.json
@@ -7,6 +7,17 @@ KUBELET_LOGINS=/.docker/config.json
 # is_our_registry_file FILE: succeeds if the file exists and configure-registries has written it.
 is_our_registry_file() {
   grep -qsF 'kubeadm-ha for the setting registries.' "$1"
+}
+
+# write_registry_mirror TEXT: writes the default hosts.toml for `mirror.images`, or removes it if the text is empty. The setting
+# `registries` can write the same file, which then stays.
+write_registry_mirror() {
+  local file=$CERTS_D/_default/hosts.toml
+  if [[ -n $1 ]]; then
+    write_if_changed "$file" 0644 "$1"
+  elif is_ours "$file" && ! is_our_registry_file "$file"; then
+    rm -f "$file"
+  fi
 }
 
 # remove_registry_files [KEPT-PATH...]: removes our files except the given ones, and puts back the user's files that they replaced. A CA is

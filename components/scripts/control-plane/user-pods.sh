@@ -4,7 +4,7 @@
 # An argument NAMES has pods' names, separated by spaces or line breaks. MANIFESTS is /etc/kubernetes/manifests.
 # `without_kubelet COMMAND...` stops the kubelet while the command runs, so that nothing restarts the containers.
 # Uses api/cluster-record.sh (cluster_record), control-plane/static-pods.sh (end_containers, running_containers, without_kubelet).
-# Uses host/teardown-folders.sh (FOLDERS), lib/baseline.sh (access_of), lib/commands.sh (RUN_AGAIN, attempt, run_logged, run_or_die).
+# Uses host/teardown-limits.sh (FOLDERS), lib/baseline.sh (access_of), lib/commands.sh (RUN_AGAIN, attempt, run_logged, run_or_die).
 # Uses lib/files.sh (set_access, write_if_changed), lib/lib.sh (STATE, note), lib/paths.sh (MANIFESTS), lib/ports.sh (has_address).
 # Uses lib/wait.sh (wait_until).
 

@@ -2,22 +2,14 @@
 # paths and one API endpoint, so that it can be adopted. No stack manages these nodes yet, so this file overrides the shared defaults.
 # shellcheck disable=SC2034 # The shared scripts and the steps use these variables.
 # Uses api/kube.sh (ADMIN_CONF, kube), lib/commands.sh (RUN_AGAIN), lib/lib.sh (STATE, die), lib/wait.sh (wait_until).
-# Uses os/debian.sh (SOURCE_ADVICE, USE_MIRROR), os/packages.sh (OUR_PACKAGES), turns/drain.sh (DRAIN_SETTING).
-# Reads the parameters KEYS_FOLDER.
+# Uses turns/drain.sh (DRAIN_SETTING).
 
-# These four texts go into the advice of the shared functions' errors, which would otherwise name `pulumi up` and the stack file.
+# These two texts go into the advice of the shared functions' errors, which would otherwise name `pulumi up` and the stack file.
 RUN_AGAIN="run the same \`kubeadm-ha convert\` again"
-SOURCE_ADVICE="check that the host reaches its package sources, and that they have this version, then $RUN_AGAIN"
-USE_MIRROR="add a mirror of the repository to the host's package sources, and update their lists"
 DRAIN_SETTING=--drain-seconds
 # The record of a node's turn names this command.
 CALLER='kubeadm-ha convert'
-# There is no mirror of a stack, and no list of the cluster's addresses that bypass an HTTP proxy.
-APT_SOURCE=''
-PROXY_EXCEPTIONS=localhost
-# The packages take the place of the user's programs, so they are not recorded as ours, and no teardown removes them.
-OUR_PACKAGES=/dev/null
-# `kube` uses this kubeconfig, which every node has. The steps that need the administrator's credential set this variable again.
+# Every node has this kubeconfig. The steps that need the administrator's credential set this variable again.
 ADMIN_CONF=/etc/kubernetes/kubelet.conf
 
 # stage-conversion fills this directory: `packages/`, the file trees `new/` and `former/`, and `keys`, a link to the keys' old directory.
@@ -26,12 +18,6 @@ STAGED=$STATE/conversion
 BEGUN=$STAGED/begun
 # This file exists if the conversion disables kubespray's timer, and a rollback enables the timer again.
 HAD_RENEWAL_TIMER=$STAGED/renewal-timer
-
-# with_usual_keys < TEXT: replaces KEYS_FOLDER, where the other installer keeps the keys, with /etc/kubernetes/pki in all paths.
-with_usual_keys() {
-  # The path only matches as a whole: after a space, `=`, a quote or the line's start, and before a slash, a space, a quote or the end.
-  sed -E "s#(^|[ =\"'])${KEYS_FOLDER//./\\.}([/ \"']|\$)#\1/etc/kubernetes/pki\2#g"
-}
 
 # await_api_servers ADDRESSES: ends the step unless all these API servers get ready. That covers etcd, without which none is ready.
 await_api_servers() {

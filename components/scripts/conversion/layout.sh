@@ -1,8 +1,8 @@
 # `kubeadm-ha convert` gives a node of another installer, such as kubespray, apt packages and kubeadm's usual paths. These functions find
 # out what has to be converted, and change nothing. A program or a systemd unit is called loose if no package has installed it.
 # KEYS_FOLDER is the directory in which the other installer keeps the cluster's keys.
-# Uses containerd/containerd-version.sh (containerd_version), conversion/conversion.sh (with_usual_keys).
-# Uses inspection/services.sh (command_of, property), lib/paths.sh (MANIFESTS), os/debian.sh (package_of).
+# Uses containerd/containerd-version.sh (containerd_version), inspection/services.sh (command_of, property), lib/paths.sh (MANIFESTS).
+# Uses os/debian.sh (package_of).
 # Reads the parameters KEYS_FOLDER.
 
 # parts_to_convert: prints `containerd`, `kubernetes` and `keys`, each on a line if the node needs that conversion.
@@ -30,7 +30,6 @@ missing_programs() {
 # the program that the service runs.
 programs_named() {
   local own
-  # command_of prints the running service's program, and then its arguments, one a line.
   own=$(command_of "$1" | sed -n 1p)
   # /bin and /sbin are links into /usr, so sed gives each program one spelling.
   PATH=${own%/*}:$PATH type -aP "$@" | sed -E 's|^/s?bin/|/usr&|' | sort -u || true
@@ -82,7 +81,12 @@ containerd_too_old() {
 files_with_keys_folder() {
   local file
   for file in "$MANIFESTS"/{etcd,kube-{apiserver,controller-manager,scheduler}}.yaml "$(kubelet_argument config)"; do
-    # with_usual_keys replaces KEYS_FOLDER with /etc/kubernetes/pki, so it only changes a text that names that directory.
     [[ ! -f $file || $(with_usual_keys <"$file") == "$(<"$file")" ]] || echo "$file"
   done
+}
+
+# with_usual_keys < TEXT: replaces KEYS_FOLDER, where the other installer keeps the keys, with /etc/kubernetes/pki in all paths.
+with_usual_keys() {
+  # The path only matches as a whole: after a space, `=`, a quote or the line's start, and before a slash, a space, a quote or the end.
+  sed -E "s#(^|[ =\"'])${KEYS_FOLDER//./\\.}([/ \"']|\$)#\1/etc/kubernetes/pki\2#g"
 }

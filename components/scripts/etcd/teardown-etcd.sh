@@ -1,5 +1,5 @@
 # The part of the teardown for a host of an external etcd.
-# Uses etcd/etcd-user.sh (remove_etcd_user), host/teardown-folders.sh (FOLDERS, empty), lib/commands.sh (attempt).
+# Uses etcd/etcd-user.sh (remove_etcd_user), host/teardown-folders.sh (empty), host/teardown-limits.sh (FOLDERS), lib/commands.sh (attempt).
 
 # clean_etcd: removes the service, its programs, its user and its data. kubeadm never changes an external etcd, so without this a later
 # cluster would find the old data.

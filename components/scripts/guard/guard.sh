@@ -21,6 +21,8 @@ declare -A RECOVERING=()
 declare -A LOGGED=()
 # IS_BUSY says whether a good answer of this round has taken more than half a second, as in an overload.
 IS_BUSY=no
+# REQUESTS collects curl's arguments for the requests of this round.
+REQUESTS=()
 
 while read -r name address; do ADDRESSES[$name]=$address; done <<<"${SERVERS%$'\n'}"
 # NAMES lists only the guarded servers. This host's API server is added to ADDRESSES afterwards, so that the same rules can block it.
@@ -57,7 +59,7 @@ play_round() {
     echo "$name is taken out${LOGGED[$name]:+ again}: ${OUT[$name]}"
     [[ $name != "$OWN_NAME" ]] || continue
     LOGGED[$name]=yes
-    close_connections "${ADDRESSES[$name]}:$PORT"
+    close_connections "$CLIENT_UID" "${ADDRESSES[$name]}:$PORT"
   done
   for name in $before; do [[ -n ${OUT[$name]:-} ]] || echo "$name is back"; done
 }
@@ -78,7 +80,8 @@ log_lost_servers() {
 # ask_servers: sets ANSWERS, with one call of curl. If the previous round found no healthy server, the guard of etcd also asks this host's
 # API server and the endpoint, for judge_own_api_server.
 ask_servers() {
-  local requests=() name status code connected seconds
+  local name status code connected seconds
+  REQUESTS=()
   # shellcheck disable=SC2086 # TLS_OPTIONS has several words
   for name in "${NAMES[@]}"; do add_request "$name" "https://${ADDRESSES[$name]}:$PORT$HEALTH_PATH" $TLS_OPTIONS; done
   for name in ${MEMBER_URL:+"${NAMES[@]}"}; do
@@ -92,7 +95,7 @@ ask_servers() {
   fi
   ANSWERS=() IS_BUSY=no
   # `status` is curl's exit code: 7 if it cannot connect, and 28 for a timeout. `code` is the HTTP status, or 000 without an answer.
-  # `connected` is 0 if the timeout came before a connection. `${requests[@]:1}` drops the first request's `--next`.
+  # `connected` is 0 if the timeout came before a connection. `${REQUESTS[@]:1}` drops the first request's `--next`.
   while read -r name status code connected seconds; do
     [[ $code != 200 || $seconds == 0.[0-4]* ]] || IS_BUSY=yes
     case "$status $code $connected" in
@@ -103,13 +106,13 @@ ask_servers() {
       # While keys are rotated, the running client may trust other certificates than curl does. So a TLS error is no failure.
       *) ANSWERS[$name]=unknown ;;
     esac
-  done < <(curl --disable --no-progress-meter --parallel --parallel-immediate "${requests[@]:1}" 2>/dev/null)
+  done < <(curl --disable --no-progress-meter --parallel --parallel-immediate "${REQUESTS[@]:1}" 2>/dev/null)
 }
 
-# add_request NAME URL OPTION...: adds curl's arguments for one request to the caller's `requests`.
+# add_request NAME URL OPTION...: adds curl's arguments for one request to REQUESTS.
 add_request() {
-  requests+=(--next --http1.1 --noproxy '*' --max-time "$TIMEOUT" --output /dev/null "${@:3}")
-  requests+=(--write-out "$1 %{exitcode} %{http_code} %{num_connects} %{time_total}\n" "$2")
+  REQUESTS+=(--next --http1.1 --noproxy '*' --max-time "$TIMEOUT" --output /dev/null "${@:3}")
+  REQUESTS+=(--write-out "$1 %{exitcode} %{http_code} %{num_connects} %{time_total}\n" "$2")
 }
 
 # apply_hold: lets a kubeadm-ha command keep a server out for a while. The command writes the line `NAME DEADLINE` into HOLD_FILE. Until the

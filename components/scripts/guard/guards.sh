@@ -3,7 +3,6 @@
 # - `etcd` watches the members of an external etcd, for the API server on this host.
 # - `api` watches the API servers, for a load balancer whose own health checks are missing (nginx) or too slow (HAProxy, with stacked etcd).
 # - `nodes` watches the nodes behind a load balancer's forwarded ports (node-guard.sh).
-# LIBRARY is the directory of kubeadm-ha's programs, and UNITS that of systemd's units.
 # Uses lib/baseline.sh (add_service_to_baseline), lib/commands.sh (attempt, run_logged, unmask), lib/files.sh (write_file).
 # Uses lib/lib.sh (LIBRARY), lib/reload.sh (need_reload, reload_if_needed, write_unit), lib/schedule.sh (UNITS).
 
@@ -16,8 +15,6 @@ GUARD_HOLD=/run/kubeadm-ha/held-etcd-member
 install_guard() {
   local service=kubeadm-ha-guard-$1
   unmask "$service.service"
-  # If a text changes, need_reload leaves a reminder, which makes reload_if_needed restart the service below. write_file fails if the text
-  # is unchanged, which is no error.
   write_file "$LIBRARY/guard-$1" 0755 need_reload "$service" <<<"${2%$'\n'}" || true
   write_unit "$UNITS/$service.service" "$service" < <(guard_unit "$1")
   systemctl is-enabled -q "$service" || run_logged systemctl enable "$service"

@@ -5,7 +5,7 @@
 # seconds. `shutdown-sessions` would end the requests that the ingress controller, Traefik, still answers while it stops.
 # This is a program of its own without `set -e`, because it must outlive every failed command. SERVERS has a line `NAME ADDRESS` for each
 # node, and PORTS has the forwarded node ports. A node is suspect after SILENT_SECONDS without an answer. The load balancer runs as
-# CLIENT_USER, and close_connections reads that user's id from CLIENT_UID.
+# CLIENT_USER.
 # Uses guard/close-connections.sh (close_connections).
 : "${CLIENT_USER:?}" "${SERVERS:?}" "${PORTS:?}" "${SILENT_SECONDS:?}"
 
@@ -57,7 +57,7 @@ close_if_dead() {
   for _ in {1..8}; do again+=("${targets[@]}"); done
   [[ -z $(answering 1 "${again[@]}") ]] || return 0
   echo "${NAMES[$1]} does not answer: closing the connections to it"
-  for target in "${targets[@]}"; do close_connections "$target"; done
+  for target in "${targets[@]}"; do close_connections "$CLIENT_UID" "$target"; done
 }
 
 # answering SECONDS ADDRESS:PORT...: prints the targets that accept or refuse a connection in that time. It tries all in parallel, with

@@ -1,11 +1,14 @@
 # Recognizes an adoptee: a host of an existing cluster that the stack is about to take over. The preflight and the preparation use this.
 # ADOPT is the digest of the host's settings that `kubeadm-ha adopt` has written into the stack file. It is empty for other hosts.
-# Uses inspection/etcd-service.sh (find_etcd_service), inspection/settings-digest.sh (settings_digest), lib/lib.sh (die, owner).
+# Uses inspection/etcd-service.sh (etcd_process), inspection/settings-digest.sh (settings_digest), lib/lib.sh (die, owner).
 # Reads the parameters ADOPT.
 
+is_listed_for_adoption() {
+  [[ -n ${ADOPT:-} ]]
+}
+
 # is_unowned: succeeds if a stack may take this host over: it has no marker, another cluster has released it, or it has format 1 (below).
-# `owner` prints `CLUSTER NAME ROLE` from the marker, and a release turns CLUSTER into `released-CLUSTER`. A host that this very cluster has
-# released does not count, because a forgotten ADOPT in the stack file must not take the host back.
+# A host that this very cluster has released does not count, because a forgotten ADOPT in the stack file must not take the host back.
 is_unowned() {
   [[ $(owner) =~ ^(released-|$) && $(owner) != "released-$CLUSTER_ID "* ]] || has_first_format
 }
@@ -37,7 +40,7 @@ has_changed_since_adopt() {
 
 # advice_for_changed_host: prints the fix for a host for which has_changed_since_adopt succeeds.
 advice_for_changed_host() {
-  if [[ $ROLE == etcd ]] && ! find_etcd_service; then
+  if [[ $ROLE == etcd ]] && ! etcd_process >/dev/null; then
     printf 'start its etcd; or if this is a new machine, remove adopt.hosts.%s' "$HOST_NAME"
     return
   fi
@@ -48,10 +51,8 @@ advice_for_changed_host() {
 # refuse_another_owner: ends the step if the host belongs to another cluster, has another name or role, or was released.
 refuse_another_owner() {
   local owner
-  # is_adoptee only succeeds if the host has no owner, and its settings are as `kubeadm-ha adopt` has read them.
   if is_adoptee; then return; fi
   ! has_changed_since_adopt || die "its settings have changed since \`kubeadm-ha adopt\` read them" "$(advice_for_changed_host)"
-  # `owner` prints `CLUSTER NAME ROLE` from the marker, or nothing. `kubeadm-ha release` puts `released-` in front of the cluster's id.
   owner=$(owner)
   [[ $owner != released-* ]] || die "this host was released to plain kubeadm" \
     "give up its stack, and take the cluster over again with \`kubeadm-ha adopt\` (kubeadm-ha/docs/operate/releasing.md)"

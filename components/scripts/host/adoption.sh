@@ -3,13 +3,12 @@
 # Uses host/adoptee.sh (has_first_format), host/first-format.sh (convert_first_format), host/hosts-file.sh (disown_hosts_entries).
 # Uses lib/commands.sh (run_logged), lib/files.sh (write_if_changed), lib/lib.sh (STATE, note, owner).
 # Uses lib/paths.sh (COMPLETE_DATA, JOINED_FILE, MANIFESTS).
-# Reads the parameters HOSTS_ENTRIES.
 
 # This directory keeps the host's previous configuration. It exists on every host that was taken over.
 BEFORE_ADOPTION=$STATE/before-adoption
 
-# adopt_host: saves the host's configuration, and records that it has joined. This runs before the marker that names the host's owner is
-# written, so the next run repeats an interrupted adoption.
+# adopt_host HOSTS-ENTRIES: saves the host's configuration, and records that it has joined. This runs before the marker that names the
+# host's owner is written, so the next run repeats an interrupted adoption.
 adopt_host() {
   note "taking this host over"
   install -d -m 0700 "$BEFORE_ADOPTION"
@@ -19,13 +18,11 @@ adopt_host() {
       write_if_changed "$JOINED_FILE" 0600 "$CLUSTER_ID"
       ;;
   esac
-  # COMPLETE_DATA is the file that says that an etcd member has joined. Without it, a member that is down for a moment would count as
-  # having only part of its data, and would join etcd again.
+  # Without COMPLETE_DATA, an etcd member that is down for a moment would count as having only part of its data, and would join etcd again.
   if [[ $ROLE == control-plane && -f $MANIFESTS/etcd.yaml ]] && [[ -d ${COMPLETE_DATA%/*} ]]; then : >"$COMPLETE_DATA"; fi
   # A host that another stack has given up (`kubeadm-ha release`) may resolve the endpoint only through that stack's lines in /etc/hosts.
   # Without `hostsEntries` of its own, this stack would remove those lines. So they are turned into the user's lines, which stay.
-  if [[ -z $HOSTS_ENTRIES && $(owner) == released-* ]]; then disown_hosts_entries; fi
-  # A host that kubeadm-ha 0.1.0 has set up has its files in another layout, the "first format".
+  if [[ -z $1 && $(owner) == released-* ]]; then disown_hosts_entries; fi
   if has_first_format; then convert_first_format; fi
 }
 

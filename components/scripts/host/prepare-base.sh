@@ -1,6 +1,4 @@
 # The first part of every host's preparation: it marks the host as this cluster's, and makes it ready to install packages.
-# MARKER is the file that names the host's cluster, name and role. A teardown only erases a host whose marker matches. STATE is kubeadm-ha's
-# data directory on the host.
 # Uses host/adoptee.sh (is_adoptee, refuse_another_owner), host/adoption.sh (adopt_host), host/firewall.sh (remove_firewall).
 # Uses host/flushed-rules.sh (schedule_restore_of_rules), host/hosts-file.sh (write_hosts_entries).
 # Uses host/install-scripts.sh (install_scripts), host/service-updates.sh (reserve_service_updates).
@@ -16,13 +14,11 @@ prepare_base() {
   wait_for_cloud_init
   # The scripts come before the marker, because the teardown of a host with a marker needs them.
   install_scripts
-  # The baseline gets the scripts' digest, so that `kubeadm-ha drift` notices a changed script.
   add_to_baseline folder "$SCRIPTS" "$(digest_of "$SCRIPTS")"
   install -d -m 0700 "$STATE"
-  # On a host that the stack takes over, this saves the previous configuration, and records that the host has joined.
-  if is_adoptee; then adopt_host; fi
+  if is_adoptee; then adopt_host "$HOSTS_ENTRIES"; fi
   # The file USERS_ETCD tells a teardown that the user runs etcd, so /var/lib/etcd must stay. The marker allows a teardown, so it is written
-  # after that file. mark_done writes a file durably.
+  # after that file.
   [[ -z ${EXISTING_ETCD:-} ]] || : >"$USERS_ETCD"
   mark_done "$MARKER" "cluster=$CLUSTER_ID
 name=$HOST_NAME
@@ -30,7 +26,6 @@ role=$ROLE"
   # While the claim exists, a teardown does nothing. The claim is only removed when the host leaves the stack (launch/claim.sh).
   [[ -f $STATE/claim ]] || : >"$STATE/claim"
   write_hosts_entries "$HOSTS_ENTRIES"
-  # This exempts the cluster's services from the system's automatic updates, unless SERVICE_UPDATES is `system`.
   reserve_service_updates "$SERVICE_UPDATES"
   # Another step installs the firewall, but an unwanted firewall is removed here, before any new host tries to join.
   [[ -n $HAS_FIREWALL ]] || remove_firewall
@@ -46,6 +41,5 @@ wait_for_cloud_init() {
   local begin=$SECONDS
   # Its exit status says whether cloud-init has failed, which does not matter here.
   timeout 300 cloud-init status --wait >>"$LOG" 2>&1 || true
-  # This only logs how long the wait took.
   waited "$begin" cloud-init
 }

@@ -1,5 +1,17 @@
 # Picks the line of a service's journal that explains its failure.
-# Uses lib/lib.sh (LOG), node/node-smoke-test.sh (WATCHED_SINCE).
+# Uses lib/lib.sh (LOG).
+
+# The journal only counts from this time on, in seconds since 1970. At first, that is the start of the step.
+printf -v WATCHED_SINCE '%(%s)T' -1
+
+ignore_earlier_errors() {
+  printf -v WATCHED_SINCE '%(%s)T' -1
+}
+
+# recent_journal SERVICE: prints the messages that count.
+recent_journal() {
+  journalctl -u "$1" --since "@$WATCHED_SINCE" -n 2000 -o cat --no-pager 2>>"$LOG"
+}
 
 # kubelet_error [ABOUT]: prints why the kubelet has ended, or else its last error. An error that contains ABOUT counts like such a reason.
 kubelet_error() {
@@ -14,7 +26,7 @@ containerd_error() {
 # last_line SERVICE PATTERN...: prints the last line of its journal that matches, for the first pattern that matches any.
 last_line() {
   local journal pattern line
-  journal=$(journalctl -u "$1" --since "@$WATCHED_SINCE" -n 2000 -o cat --no-pager 2>>"$LOG") || true
+  journal=$(recent_journal "$1") || true
   for pattern in "${@:2}"; do
     line=$(grep -E "$pattern" <<<"$journal" | tail -n 1 | cut -c 1-500) || true
     [[ -z $line ]] || break

@@ -1,9 +1,6 @@
-# Empties and removes directories for the teardown of every role. They may be mount points, or have dead mounts below them. A mount is dead
-# if its file server is gone, and any access to it then hangs. `attempt` runs a command, and only logs a failure.
-# Uses host/teardown-limits.sh (within), lib/commands.sh (attempt).
-
-# The teardown of each role adds its directories to this list. At the end, remove_folders removes those that are empty.
-FOLDERS=()
+# Unmounts and empties directories for the teardown of every role. They may be mount points, or have dead mounts below them. A mount is dead
+# if its file server is gone, and any access to it then hangs.
+# Uses host/teardown-limits.sh (has_timed_out, within), lib/commands.sh (attempt).
 
 # mounts_below PREFIX: prints the mount points that begin with the prefix, each followed by a NUL, and inner ones first. It only reads the
 # kernel's table, and so touches no dead mount. The table has no symbolic links, so the prefix must be a real path.
@@ -59,24 +56,12 @@ empty_around_mounts() {
 empty_in_time() {
   local folder
   for folder; do
-    # `within SECONDS WHAT COMMAND...` gives the command up after that time, and then sets TIMED_OUT.
     within 60 "the files in $folder" query_file_system "$folder"
-    [[ $TIMED_OUT == yes ]] || within 600 "the files in $folder" empty "$folder"
+    has_timed_out || within 600 "the files in $folder" empty "$folder"
   done
 }
 
 # query_file_system DIRECTORY: changes nothing, and always succeeds, because only a hang matters.
 query_file_system() {
   [[ ! -d $1 ]] || stat -f "$1" &>/dev/null || true
-}
-
-# remove_folders: removes the empty FOLDERS. A mount point cannot be removed, so it gets the owner and the mode of a new file system.
-remove_folders() {
-  local folder
-  for folder in "${FOLDERS[@]}"; do
-    [[ -d $folder && -z $(ls -A "$folder") ]] || continue
-    rmdir "$folder" 2>/dev/null || attempt install -d -m 0755 -o root -g root "$folder"
-  done
-  # The package manager deletes /opt together with the last package that has files there, so the directory is created again.
-  mkdir -p /opt
 }

@@ -1,15 +1,20 @@
 # Gives each part of a teardown or of a reset a time limit, because a part may hang, for example at a dead mount. What a part could not
-# remove in time is a "leftover". The leftovers are collected, and reported at the end.
-# Uses host/teardown-folders.sh (FOLDERS), lib/lib.sh (as_number, die, note).
+# remove in time is a "leftover". The leftovers are collected, and reported at the end. Parts also leave directories here,
+# which are removed at the end.
+# Uses lib/commands.sh (RUN_AGAIN, attempt), lib/lib.sh (as_number, die, note).
 
 # This list describes each thing that could not be removed.
 LEFTOVERS=()
+# The directories to remove at the end, if they are empty then.
+FOLDERS=()
+# Whether the last part has timed out.
+TIMED_OUT=no
 # The seconds that this step has spent, in total, on parts that timed out.
 LOST_SECONDS=0
 # This file has the leftovers that a teardown has already reported since the last boot.
 REPORTED_LEFTOVERS=/run/kubeadm-ha/leftovers
 
-# within SECONDS WHAT COMMAND...: runs the command as one part of the work, and sets TIMED_OUT to `yes` or `no`.
+# within SECONDS WHAT COMMAND...: runs the command as one part of the work.
 # - If the part fails, the step ends.
 # - If the part takes too long, it is killed, and the step continues. WHAT, such as "the guard of etcd", becomes a leftover. Callers leave
 #   WHAT empty if a later part repeats the work, or checks its result.
@@ -17,7 +22,7 @@ REPORTED_LEFTOVERS=/run/kubeadm-ha/leftovers
 #
 # `timeout` is no use here: it would wait for a process in uninterruptible sleep. So the part runs in a subshell that nobody waits for.
 # The subshell may outlive the step, so it must hold neither the host's lock (descriptor 9) nor the SSH connection's output. Only two
-# variables come back from it: LEFTOVERS, and FOLDERS, the directories to remove at the end (teardown-folders.sh). Parts cannot be nested.
+# variables come back from it: LEFTOVERS and FOLDERS. Parts cannot be nested.
 # Do not call this function in a condition or before `||`, which would switch `set -e` off in the part.
 within() {
   local limit pipe part output status=0
@@ -47,13 +52,16 @@ within() {
     *)
       kill_tree "$part"
       note "\`${*:3:3}\` has not ended in $limit s; continuing"
-      # shellcheck disable=SC2034 # Callers read it.
       TIMED_OUT=yes
       LOST_SECONDS=$((LOST_SECONDS + limit))
-      [[ -z $2 ]] || LEFTOVERS+=("$2")
+      [[ -z $2 ]] || add_leftover "$2"
       ;;
   esac
   exec {pipe}<&-
+}
+
+has_timed_out() {
+  [[ $TIMED_OUT == yes ]]
 }
 
 # shortened_limit SECONDS: prints a part's actual time limit. One fault often blocks several parts, whose waits would add up. So a limit of
@@ -75,6 +83,27 @@ kill_tree() {
   kill -KILL "$1" 2>/dev/null || true
 }
 
+# remove_at_end DIRECTORY...: leaves these directories to remove_folders. Inner ones must come first.
+remove_at_end() {
+  FOLDERS+=("$@")
+}
+
+# remove_folders: removes the empty FOLDERS. A mount point cannot be removed, so it gets the owner and the mode of a new file system.
+remove_folders() {
+  local folder
+  for folder in "${FOLDERS[@]}"; do
+    [[ -d $folder && -z $(ls -A "$folder") ]] || continue
+    rmdir "$folder" 2>/dev/null || attempt install -d -m 0755 -o root -g root "$folder"
+  done
+  # The package manager deletes /opt together with the last package that has files there, so the directory is created again.
+  mkdir -p /opt
+}
+
+# add_leftover WHAT: records something that stays on the host, such as "the packages".
+add_leftover() {
+  LEFTOVERS+=("$1")
+}
+
 # unreported_leftovers: prints the LEFTOVERS that no teardown has reported since the last boot, one a line.
 unreported_leftovers() {
   local leftover
@@ -91,4 +120,15 @@ report_leftovers() {
   printf '%s\n' "$new" >>"$REPORTED_LEFTOVERS"
   die "this had to stay on the host:$(printf '\n    %s' "${LEFTOVERS[@]}")" \
     "reboot the host, then repeat the command, which removes the rest. Without a reboot, that command leaves what still hangs, and succeeds"
+}
+
+note_leftovers() {
+  if ((${#LEFTOVERS[@]} == 0)); then note "clean"; else note "ended, and has left: $(printf '%s; ' "${LEFTOVERS[@]}")"; fi
+}
+
+# refuse_leftovers: ends the step if something could not be removed. Unlike a teardown, a reset must be complete, because the host is used
+# again.
+refuse_leftovers() {
+  ((${#LEFTOVERS[@]} == 0)) ||
+    die "this host cannot be reset, because this stays:$(printf '\n    %s' "${LEFTOVERS[@]}")" "reboot the host, then $RUN_AGAIN"
 }

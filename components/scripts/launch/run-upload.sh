@@ -11,14 +11,15 @@ export LC_ALL=C
 UPLOADED_PROGRAM=$PWD/$PROGRAM_FILE
 KEPT_PROGRAM=/usr/local/lib/kubeadm-ha/prepare.sh
 
-# read_program FILE: sets PROGRAM_TEXT, and succeeds if it has the expected digest. The file is read once, so the checked text is what runs.
+# read_program FILE: prints the file, and fails unless it has the expected digest. The file is read once, so the checked text is what runs.
 read_program() {
-  PROGRAM_TEXT=$(cat -- "$1" 2>/dev/null) && [[ $(printf '%s\n' "$PROGRAM_TEXT" | sha256sum) == "$PROGRAM_DIGEST  -" ]]
+  local text
+  text=$(cat -- "$1" 2>/dev/null) && [[ $(printf '%s\n' "$text" | sha256sum) == "$PROGRAM_DIGEST  -" ]] && printf %s "$text"
 }
 
 # This script arrives on standard input. bash reads the whole block before it runs it, and nothing in the block can read that input.
 {
-  if ! read_program "$UPLOADED_PROGRAM" && ! read_program "$KEPT_PROGRAM"; then
+  if ! PROGRAM_TEXT=$(read_program "$UPLOADED_PROGRAM" || read_program "$KEPT_PROGRAM"); then
     printf '%s\n' "$HOST_NAME: prepare: its program, $UPLOADED_PROGRAM, is missing or damaged; nothing was changed" \
       "  fix: upload it again: pulumi up --replace '**CopyToRemote::$PROGRAM_UPLOAD'" >&2
     exit 1

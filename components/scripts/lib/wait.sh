@@ -16,6 +16,18 @@ wait_until() {
   waited "$begin" "$what"
 }
 
+# wait_for_output SECONDS WHAT COMMAND...: works like wait_until, but prints the output of the last try, even if that has failed.
+wait_for_output() {
+  local limit=$1 what=$2 begin=$SECONDS output
+  shift 2
+  until output=$("$@" 2>>"$LOG"); do
+    ((SECONDS - begin < $(as_number "$limit"))) || { printf %s "$output" && return 1; }
+    sleep 0.3
+  done
+  waited "$begin" "$what"
+  printf %s "$output"
+}
+
 # waited BEGIN WHAT: notes in the log how long a wait took, if that was two seconds or more. BEGIN is an earlier value of SECONDS.
 waited() {
   local seconds=$((SECONDS - ${1//[^0-9]/}))

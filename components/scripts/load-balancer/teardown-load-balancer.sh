@@ -1,7 +1,6 @@
 # Removes HAProxy or nginx, keepalived and their files from a host. The teardown does that, and so does the preparation of a control plane
 # node that is no longer a load balancer.
-# STATE, PKI, BASELINES and LIBRARY are kubeadm-ha's directories on the host. `attempt` runs a command, and continues if it fails.
-# Uses guard/guards.sh (remove_guard), host/teardown-folders.sh (FOLDERS), lib/baseline.sh (BASELINES), lib/commands.sh (attempt).
+# Uses guard/guards.sh (remove_guard), host/teardown-limits.sh (remove_at_end), lib/baseline.sh (BASELINES), lib/commands.sh (attempt).
 # Uses lib/files.sh (return_original), lib/lib.sh (LIBRARY, PKI, STATE, note), os/packages.sh (installed_by_us).
 
 # On a control plane node, this file says that this stack has set up the load balancer. A cluster that was released from a stack and adopted
@@ -23,8 +22,7 @@ clean_load_balancer() {
   local service drop_ins=/etc/systemd/system
   # On a control plane node, HAProxy or nginx may be the user's. Only a service that has our systemd drop-in is ours.
   [[ $ROLE == load-balancer || -f $drop_ins/haproxy.service.d/kubeadm-ha.conf || -f $drop_ins/nginx.service.d/kubeadm-ha.conf ]] || return 0
-  # The teardown removes the directories in FOLDERS at its end, if they are empty.
-  FOLDERS+=(/etc/haproxy /etc/nginx /etc/keepalived)
+  remove_at_end /etc/haproxy /etc/nginx /etc/keepalived
   # keepalived stops first, so that a peer takes over the virtual IP while this load balancer still serves.
   for service in keepalived haproxy nginx; do
     [[ -f /etc/systemd/system/$service.service.d/kubeadm-ha.conf ]] || continue
@@ -43,10 +41,9 @@ clean_load_balancer() {
   if installed_by_us haproxy; then rm -rf /run/haproxy /var/lib/haproxy/dev; fi
   if installed_by_us nginx; then
     rm -f /var/www/html/index.nginx-debian.html
-    FOLDERS+=(/var/www/html /var/www)
+    remove_at_end /var/www/html /var/www
   fi
   rm -f /etc/keepalived/kubeadm-ha.nft /etc/{keepalived,haproxy,nginx}/*.new
-  # return_original puts back the file that the host had before kubeadm-ha, or deletes ours if the host had none.
   return_original /etc/haproxy/haproxy.cfg
   return_original /etc/nginx/nginx.conf
   return_original /etc/keepalived/keepalived.conf

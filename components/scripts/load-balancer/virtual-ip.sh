@@ -24,24 +24,24 @@ vrrp_peers() {
   done <<<"$VRRP_HOSTS"
 }
 
-# mac_address_of ADDRESS: prints the MAC address of another machine that answers for this address on INTERFACE, if there is one. It fails
-# if it cannot ask.
+# mac_address_of ADDRESS INTERFACE: prints the MAC address of another machine that answers for this address, if there is one. It fails if
+# it cannot ask.
 mac_address_of() {
   # This host's neighbour cache may be out of date.
-  ip -4 neighbour flush to "$1" dev "$INTERFACE" >/dev/null || return 1
+  ip -4 neighbour flush to "$1" dev "$2" >/dev/null || return 1
   # The connection only serves to make the kernel ask by ARP.
   tcp_open "$1" "$PORT" || true
-  ip -4 neighbour show to "$1" dev "$INTERFACE" | awk '$2 == "lladdr" { print $3 }'
+  ip -4 neighbour show to "$1" dev "$2" | awk '$2 == "lladdr" { print $3 }'
 }
 
-# claims_virtual_ip MAC-ADDRESS: prints `yes` if that machine answers an ARP request for the virtual IP, and fails if it cannot be asked.
+# claims_virtual_ip MAC-ADDRESS INTERFACE: prints `yes` if that machine answers an ARP request for the virtual IP. Fails if it cannot ask.
 # This host may have the virtual IP too, so a connection would not leave the host. Instead, a neighbor entry in the state `probe` makes the
 # kernel send the request to that MAC address. An answer turns the entry REACHABLE.
 claims_virtual_ip() {
   local entry
-  ip -4 neighbour replace "$VIRTUAL_IP" dev "$INTERFACE" lladdr "$1" nud probe >/dev/null || return 1
+  ip -4 neighbour replace "$VIRTUAL_IP" dev "$2" lladdr "$1" nud probe >/dev/null || return 1
   sleep 1
-  entry=$(ip -4 neighbour show to "$VIRTUAL_IP" dev "$INTERFACE") || return 1
-  ip -4 neighbour flush to "$VIRTUAL_IP" dev "$INTERFACE" >/dev/null || return 1
+  entry=$(ip -4 neighbour show to "$VIRTUAL_IP" dev "$2") || return 1
+  ip -4 neighbour flush to "$VIRTUAL_IP" dev "$2" >/dev/null || return 1
   [[ $entry != *"lladdr $1 REACHABLE"* ]] || echo yes
 }

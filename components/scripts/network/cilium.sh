@@ -1,5 +1,5 @@
 # Reads the state of the Cilium that `network.cni.plugin: cilium` installs, and waits for its agents.
-# Uses api/kube.sh (kube), lib/lib.sh (as_number), lib/wait.sh (wait_until).
+# Uses api/kube.sh (kube), lib/lib.sh (as_number), lib/wait.sh (wait_for_output).
 
 # cilium_daemon: prints the DaemonSet of Cilium's agents in JSON, or nothing if there is none.
 cilium_daemon() {
@@ -14,14 +14,14 @@ has_own_cilium() {
 # wait_for_cilium COMMAND: waits until the agents are ready and have the current settings. The command prints the nodes not to wait for,
 # such as nodes that are down. Agents are replaced a few at a time, so the time limit starts again whenever the rollout makes progress.
 wait_for_cilium() {
-  AGENTS_BEHIND=''
-  until [[ $AGENTS_BEHIND == 0 ]]; do
-    wait_until 180 "Cilium's agents" fewer_agents_behind "$1" || return 1
+  local behind=''
+  until [[ $behind == 0 ]]; do
+    behind=$(wait_for_output 180 "Cilium's agents" fewer_agents_behind "$1" "$behind") || return 1
   done
 }
 
-# fewer_agents_behind COMMAND: counts the agents that are outdated or not ready, less one for each node that the command prints. It succeeds
-# if that is the first count, or lower than the last one, and then stores the count in AGENTS_BEHIND.
+# fewer_agents_behind COMMAND LAST-COUNT: prints the number of agents that are outdated or not ready, less one for each node that the
+# command prints. It fails unless that is lower than LAST-COUNT, which is empty at first.
 fewer_agents_behind() {
   local spared behind
   spared=$("$1") || return 1
@@ -31,8 +31,8 @@ fewer_agents_behind() {
     select(.status.observedGeneration >= .metadata.generation) | .status
     | [0, .desiredNumberScheduled - $spared - (.updatedNumberScheduled // 0, .numberReady)] | max' | as_number) || return 1
   [[ -n $behind ]] || return 1
-  if [[ -n $AGENTS_BEHIND && $behind -ge $AGENTS_BEHIND ]]; then return 1; fi
-  AGENTS_BEHIND=$behind
+  if [[ -n $2 ]] && ((behind >= $(as_number "$2"))); then return 1; fi
+  printf %s "$behind"
 }
 
 cilium_operator_runs() {

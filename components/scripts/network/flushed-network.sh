@@ -28,7 +28,8 @@ has_service_rules() {
 # file NETWORK-SANDBOX-INTERFACE. The files of ended pods stay for a while, and their rules would lead the ports nowhere.
 restore_host_ports() {
   local files file sandbox rules=''
-  grep -qs portmap /etc/cni/net.d/*.conflist && files=$(grep -ls '"portMappings":\[{' /var/lib/cni/results/*) || return 0
+  # This runs every few seconds, so jq only gets the files that mention a host port.
+  grep -qs portmap /etc/cni/net.d/*.conflist && files=$(grep -lis hostPort /var/lib/cni/results/*) || return 0
   [[ $(nat_rules PREROUTING) != *CNI-HOSTPORT-DNAT* ]] || rules=$(nat_rules CNI-HOSTPORT-DNAT)
   for file in $files; do
     sandbox=${file%-*}
@@ -40,7 +41,8 @@ restore_host_ports() {
 # repeat_portmap CACHE-FILE SANDBOX: portmap only adds the rules that are missing, and does not enter the pod's network namespace.
 repeat_portmap() {
   local input
-  input=$(jq -c '. as $call | .config | @base64d | fromjson | {name, cniVersion} + (.plugins[]? | select(.type == "portmap" and .backend != "nftables"))
+  input=$(jq -c 'select(.capabilityArgs.portMappings[0]) | . as $call | .config | @base64d | fromjson
+    | {name, cniVersion} + (.plugins[]? | select(.type == "portmap" and .backend != "nftables"))
     + {prevResult: $call.result, runtimeConfig: {portMappings: $call.capabilityArgs.portMappings}}' "$1")
   [[ -n $input ]] || return 0
   echo "restore-rules: adding the flushed host ports of the sandbox ${2:0:12} again"

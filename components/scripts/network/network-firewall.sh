@@ -39,7 +39,7 @@ clean_table() {
   [[ $1 == *-legacy ]] || remove_unused_hooks "$1" "$2"
 }
 
-# change_table PROGRAM TABLE COMMANDS: runs these lines of iptables commands in one transaction. `attempt` logs a failure, and goes on.
+# change_table PROGRAM TABLE COMMANDS: runs these lines of iptables commands in one transaction.
 change_table() {
   printf '*%s\n%s\nCOMMIT\n' "$2" "$3" | attempt "$1-restore" --wait --noflush
 }

@@ -1,6 +1,6 @@
 # Finds the DaemonSets of kube-proxy and the pod network in the cluster, and removes what they leave on a node that is reset or torn down.
 # The arrays NETWORK_* list the DaemonSets, interfaces, directories and BPF objects of all pod networks that kubeadm-ha knows. They are
-# appended to this file when it is installed (components/programs/networkVariables.ts). `attempt` runs a command, and only notes a failure.
+# appended to this file when it is installed (components/programs/networkVariables.ts).
 # Uses api/kube.sh (kube), host/teardown-folders.sh (unmount_below), lib/commands.sh (RUN_AGAIN, attempt), lib/lib.sh (LOG, die, note).
 # Uses network/network-firewall.sh (remove_chains, remove_sets, remove_tables), network/network-routes.sh (remove_routes).
 

@@ -1,13 +1,11 @@
 # Fits a node that another installer has set up to kubeadm-ha. The step prepare-node calls this after adoption.sh has taken the host over.
-# Uses containerd/containerd-version.sh (CONTAINERD_TOML, toml_keys), host/adoption.sh (was_adopted), host/membership.sh (joined_before).
-# Uses lib/baseline.sh (without_baseline), lib/files.sh (write_if_changed), lib/paths.sh (OUR_KEYS), node/kernel.sh (turn_swap_off).
-# Uses node/kubelet.sh (KUBEADM_FLAGS_FILE).
-# Reads the parameters ADOPT, IPV6_ADDRESS.
+# Uses containerd/containerd-version.sh (CONTAINERD_TOML, toml_keys), host/adoptee.sh (is_listed_for_adoption).
+# Uses host/adoption.sh (was_adopted), host/membership.sh (joined_before), lib/baseline.sh (without_baseline).
+# Uses lib/files.sh (write_if_changed), lib/paths.sh (OUR_KEYS), node/kernel.sh (turn_swap_off), node/kubelet.sh (KUBEADM_FLAGS_FILE).
 
-# fit_adopted_node: gives an adopted node the files and kubelet flags that it would have if kubeadm-ha had prepared and joined it.
+# fit_adopted_node IPV6-ADDRESS: gives an adopted node the files and kubelet flags that it would have if kubeadm-ha had set it up.
 fit_adopted_node() {
-  # ADOPT is only set for a host that the stack file lists under `adopt`.
-  if [[ -z ${ADOPT:-} ]] || ! was_adopted || ! joined_before; then return 0; fi
+  if ! is_listed_for_adoption || ! was_adopted || ! joined_before; then return 0; fi
   # A run only drops a setting from containerd's config.toml if the file OUR_KEYS lists it (containerd.sh). The stack file is to replace all
   # settings of the other installer, so they all go into that list. A missing config.toml is created empty, which means the same.
   if [[ ! -f $OUR_KEYS ]]; then
@@ -15,7 +13,7 @@ fit_adopted_node() {
     without_baseline write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <"$CONTAINERD_TOML")"
   fi
   # The user may have had these two flags in /etc/default/kubelet, which kubernetes.kubeletArguments replaces.
-  add_kubeadm_flag node-ip "$ADDRESS${IPV6_ADDRESS:+,$IPV6_ADDRESS}"
+  add_kubeadm_flag node-ip "$ADDRESS${1:+,$1}"
   add_kubeadm_flag hostname-override "$HOST_NAME"
   # A host from kubeadm-ha 0.1.0 has its swap commented out in /etc/fstab, which the teardown would not undo. So those lines are
   # uncommented, and turn_swap_off keeps swap off by masking swap.target.

@@ -1,10 +1,10 @@
 # Gives a node's kubelet the cluster's new CA and new certificates during a rotation, once all control plane nodes have the new keys. A
 # kubelet would not do that by itself: it only renews a certificate that is about to expire, whichever CA has signed it.
-# PKI is kubeadm-ha's directory, which already has the new CA. KUBEADM_PKI is /etc/kubernetes/pki, where the kubelet reads the CA.
+# The new CA is in PKI already.
 # Uses api/kube.sh (ADMIN_CONF, kube), api/serving-requests.sh (SIGNING_REQUESTS, pending_certificate_hint).
 # Uses lib/baseline.sh (without_baseline), lib/commands.sh (RUN_AGAIN), lib/files.sh (contains, write_file, write_if_changed).
 # Uses lib/flush.sh (end_work, mark_done), lib/lib.sh (PKI, STATE, die, note).
-# Uses lib/paths.sh (KUBEADM_PKI, KUBELET_CERTIFICATE, KUBELET_CONF, KUBELET_CONFIG_FILE), lib/wait.sh (wait_until).
+# Uses lib/paths.sh (KUBEADM_PKI, KUBELET_CERTIFICATE, KUBELET_CONF, KUBELET_CONFIG_FILE), lib/wait.sh (wait_for_output, wait_until).
 # Uses node/key-files.sh (KUBELET_RESTART, is_signed_by, trust_in_kubeconfigs).
 # Uses node/restart-kubelet.sh (remember_access, restart_with_new_access).
 
@@ -17,13 +17,10 @@ TOKENS_STAGE=$STATE/tokens-stage
 # follow_kubelet_keys STAGE: updates the kubelet's files, and restarts it if anything has changed. STAGE is only given if a new key signs
 # the tokens of service accounts. The kubelet then restarts even with unchanged files, once for each stage, so that its pods get new tokens.
 follow_kubelet_keys() {
-  # remember_access saves the kubelet's present files. restart_with_new_access puts them back if the kubelet fails with the new files.
   remember_access
   if [[ -n $1 ]] && ! contains "$TOKENS_STAGE" "$1"; then mark_kubelet_for_restart; fi
   cmp -s "$PKI/ca.crt" "$KUBEADM_PKI/ca.crt" || mark_kubelet_for_restart
-  # write_file returns 1 for no change.
   without_baseline write_file "$KUBEADM_PKI/ca.crt" "$(stat -c %a "$KUBEADM_PKI/ca.crt")" <"$PKI/ca.crt" || true
-  # This writes the trusted CAs into kubeadm's kubeconfigs.
   trust_in_kubeconfigs
   if [[ ! -f $KUBELET_CERTIFICATE ]] || ! is_signed_by "$PKI/ca.crt" <"$KUBELET_CERTIFICATE"; then
     mark_kubelet_for_restart
@@ -49,12 +46,10 @@ request_client_certificate() {
   note "a new client certificate for the kubelet"
   key=$(openssl ecparam -name prime256v1 -genkey -noout)
   request=$(openssl req -new -key /dev/stdin -subj "/O=system:nodes/CN=system:node:$HOST_NAME" <<<"$key" | base64 -w0)
-  # ADMIN_CONF chooses the kubeconfig of `kube`, our wrapper of kubectl.
   name=$(jq -n --arg request "$request" '{metadata: {generateName: "csr-"}, spec: {request: $request,
     signerName: "kubernetes.io/kube-apiserver-client-kubelet", usages: ["digital signature", "client auth"]}}' |
     ADMIN_CONF=$KUBELET_CONF kube create --raw "$SIGNING_REQUESTS" -f - | jq -r .metadata.name)
-  # read_issued_certificate sets `certificate`.
-  wait_until 120 "the kubelet's new certificate" read_issued_certificate "$name" ||
+  certificate=$(wait_for_output 120 "the kubelet's new certificate" issued_certificate "$name") ||
     die "the kubelet's request $name gets no certificate" \
       "see that a controller manager leads, and that the ClusterRoleBinding kubeadm:node-autoapprove-certificate-rotation exists, then $RUN_AGAIN"
   is_signed_by "$PKI/ca.crt" <<<"$certificate" || die "the controller manager has signed the kubelet's request $name with another CA" \
@@ -66,9 +61,9 @@ request_client_certificate() {
   mv -Tf "$KUBELET_CERTIFICATE.new" "$KUBELET_CERTIFICATE"
 }
 
-# read_issued_certificate REQUEST: sets the caller's `certificate`, and fails while the request has none.
-read_issued_certificate() {
-  certificate=$(kube get --raw "$SIGNING_REQUESTS/$1" | jq -er '.status.certificate // empty | @base64d')
+# issued_certificate REQUEST: prints the certificate, and fails while the request has none.
+issued_certificate() {
+  kube get --raw "$SIGNING_REQUESTS/$1" | jq -er '.status.certificate // empty | @base64d'
 }
 
 # use_rotated_certificate: points the kubelet's kubeconfig at the certificate file that the kubelet rotates. The first node of an old
@@ -92,7 +87,7 @@ forget_serving_certificate() {
 }
 
 # await_serving_certificate: waits for the new certificate if forget_serving_certificate has deleted the old one, and then removes
-# the marker (end_work).
+# the marker.
 await_serving_certificate() {
   [[ -f $AWAITS_SERVING_CERTIFICATE ]] || return 0
   wait_until 180 "the kubelet's serving certificate" test -f "$KUBELET_SERVING_CERTIFICATE" ||

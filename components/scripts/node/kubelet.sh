@@ -18,11 +18,14 @@ write_kubelet_arguments() {
   # KUBELET_ARGUMENTS has the user's arguments, and CLIENT_ENVIRONMENT the variables for the setting `failover: fast`. If both are empty,
   # the host's own file stays. A file that we have written earlier is rewritten all the same, so that old values go.
   [[ -n $KUBELET_ARGUMENTS$CLIENT_ENVIRONMENT ]] || is_ours "$file" || return 0
-  # The teardown puts the host's own file back.
   keep_original "$file"
   write_if_changed "$file" 0644 "# Written by kubeadm-ha.
 KUBELET_EXTRA_ARGS=$KUBELET_ARGUMENTS
 $CLIENT_ENVIRONMENT"
+}
+
+wants_fast_failover() {
+  [[ -n $CLIENT_ENVIRONMENT ]]
 }
 
 # install_kubelet: installs the kubelet and kubectl from the directory KUBELET_PACKAGES, into which the step prepare-node has downloaded

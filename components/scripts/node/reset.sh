@@ -1,10 +1,9 @@
 # Undoes what kubeadm has done on this host, with `kubeadm reset`.
-# Uses host/teardown-limits.sh (LEFTOVERS, within), host/unfinished-work.sh (forget_work_after_reset), lib/baseline.sh (BASELINES).
-# Uses lib/commands.sh (RUN_AGAIN, run_logged), lib/lib.sh (STATE, die), lib/paths.sh (USERS_ETCD), network/pod-networks.sh (reset_network).
+# Uses host/teardown-limits.sh (refuse_leftovers, within), host/unfinished-work.sh (forget_work_after_reset), lib/baseline.sh (BASELINES).
+# Uses lib/commands.sh (run_logged), lib/lib.sh (STATE), lib/paths.sh (USERS_ETCD), network/pod-networks.sh (reset_network).
 # Uses node/teardown-node.sh (list_mounted_volumes, stop_kubelet_in_time, unmount_volumes).
 
-# reset_kubeadm: undoes a kubeadm run on this host without contacting the cluster. `within SECONDS LEFTOVER COMMAND` runs a command with a
-# time limit. If the time runs out, it adds the text LEFTOVER to the array LEFTOVERS, and refuse_leftovers then ends the step.
+# reset_kubeadm: undoes a kubeadm run on this host without contacting the cluster.
 reset_kubeadm() {
   stop_kubelet_in_time stop
   unmount_volumes
@@ -21,13 +20,6 @@ reset_kubeadm() {
   # The markers of unfinished work, the baseline of the step `update` and the kubelet's chosen server describe a node that no longer exists.
   forget_work_after_reset
   rm -rf "$BASELINES/update" "$STATE/failover-server"
-}
-
-# refuse_leftovers: ends the step if something could not be removed. Unlike a teardown, a reset must be complete, because the host is used
-# again.
-refuse_leftovers() {
-  ((${#LEFTOVERS[@]} == 0)) ||
-    die "this host cannot be reset, because this stays:$(printf '\n    %s' "${LEFTOVERS[@]}")" "reboot the host, then $RUN_AGAIN"
 }
 
 # run_kubeadm_reset run_logged|attempt: runs `kubeadm reset`. With run_logged a failure ends the step, and with attempt it is only noted. If

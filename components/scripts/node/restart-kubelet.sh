@@ -6,12 +6,14 @@
 
 # This is how many seconds a restarted kubelet needs to admit its pods again, and to probe them.
 SETTLES_SECONDS=10
+# The kubelet's kubeconfig and the CAs, as remember_access has found them.
+FORMER_KUBECONFIG='' FORMER_CAS=''
 
-# restart_kubelet [SECONDS]: succeeds if the new kubelet stays up for SECONDS, reports to the API, and has kept its pods. Otherwise the
-# variable FAULT says why. The pods are compared with the list that remember_pods has made before the change.
+# restart_kubelet [SECONDS [upgrade]]: succeeds if the new kubelet stays up for SECONDS, reports to the API, and has kept its pods. The pods
+# are compared with the list that remember_pods has made before the change.
 restart_kubelet() {
   start_kubelet restart
-  check_restarted_kubelet "${1:-$SETTLES_SECONDS}"
+  check_restarted_kubelet "${1:-$SETTLES_SECONDS}" "${2:-}"
 }
 
 # start_kubelet start|restart: starts or restarts the kubelet. It also removes the marker KUBELET_RESTART, which says that the kubelet has
@@ -21,22 +23,17 @@ start_kubelet() {
   end_work "$KUBELET_RESTART"
 }
 
-# change_kubelet WHAT FIX RESTART UNDO: puts a change into effect whose files the caller has written, by running the function RESTART.
-# If that fails, the function UNDO gets the reason and restores the previous files, RESTART runs again, and the step ends with an error.
-# In that error, WHAT names the change, and FIX says what to correct.
-change_kubelet() {
-  local restart=$3 undo=$4 why
-  remember_pods
-  if "$restart"; then return; fi
-  why=$FAULT
-  note "$why; rolling back to the previous settings"
-  "$undo" "$why"
-  remember_pods
-  "$restart" || die "the node does not work with $1: $why"$'\n'"    nor with its previous settings, which it has back: $FAULT" \
+# fail_despite_rollback WHAT WHY: ends the step of a node that has failed with the change WHAT, and then with its previous settings too.
+fail_despite_rollback() {
+  die "the node does not work with $1: $2"$'\n'"    nor with its previous settings, which it has back: $FAULT" \
     "see journalctl -u kubelet -u containerd on this host, then $RUN_AGAIN; the next nodes were not changed"
-  # The node works again, so it is uncordoned before the step ends.
+}
+
+# fail_after_rollback WHAT WHY FIX: ends the step of a node that works again without the change WHAT, and so is uncordoned first.
+fail_after_rollback() {
   return_this_node
-  die "the node does not work with $1: $why" "$2, then $RUN_AGAIN; this node has its previous settings back, and the next ones were not changed"
+  die "the node does not work with $1: $2" \
+    "$3, then $RUN_AGAIN; this node has its previous settings back, and the next ones were not changed"
 }
 
 # remember_access: saves the kubelet's kubeconfig and the CAs in variables. Call it before changing those files, so that
@@ -45,12 +42,20 @@ remember_access() {
   FORMER_KUBECONFIG=$(<"$KUBELET_CONF") FORMER_CAS=$(cat "$KUBEADM_PKI/ca.crt" 2>>"$LOG") || true
 }
 
-# restart_with_new_access WHAT FIX: restarts the kubelet after a change of its kubeconfig or the CAs. WHAT and FIX go to change_kubelet.
+# restart_with_new_access WHAT FIX: restarts the kubelet after a change of its kubeconfig or the CAs. If the kubelet fails, it gets the
+# previous files back, and the step ends. In that error, WHAT names the change, and FIX says what to correct.
 restart_with_new_access() {
-  # `kube`, our wrapper of kubectl, reads the kubeconfig in ADMIN_CONF. So the checks after the restart use the kubelet's own credential.
-  local ADMIN_CONF=$KUBELET_CONF
+  # The checks after the restart use the kubelet's own credential.
+  local ADMIN_CONF=$KUBELET_CONF why
   note "restarting the kubelet with $1"
-  change_kubelet "$1" "$2" restart_kubelet restore_previous_access
+  remember_pods
+  if restart_kubelet; then return; fi
+  why=$FAULT
+  note "$why; rolling back to the previous settings"
+  restore_previous_access
+  remember_pods
+  restart_kubelet || fail_despite_rollback "$1" "$why"
+  fail_after_rollback "$1" "$why" "$2"
 }
 
 restore_previous_access() {

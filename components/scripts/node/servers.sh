@@ -1,7 +1,7 @@
 # Reads and changes the `server` in a node's kubeconfigs. That is needed when the cluster moves to a new endpoint, or when the setting
 # `failover` changes which API server the node's components use. The CAs and credentials in the kubeconfigs stay as they are.
-# Uses api/kube.sh (api_answers), host/membership.sh (is_set_up, joined_before), lib/files.sh (write_if_changed), lib/flush.sh (end_work).
-# Uses lib/lib.sh (PKI, STATE), lib/paths.sh (KUBELET_CONF), node/key-files.sh (kubelet_certificate_expired).
+# Uses host/membership.sh (is_set_up, joined_before), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (STATE).
+# Uses lib/paths.sh (KUBEADM_PKI, KUBELET_CONF), node/key-files.sh (kubelet_certificate_expired).
 # Uses node/restart-kubelet.sh (remember_access, restart_with_new_access, start_kubelet).
 # Reads the parameters ENDPOINT.
 
@@ -30,10 +30,10 @@ uses_endpoint() {
   [[ ! -f $MOVING_FILE && -f $file && $(server_in "$file") == "$ENDPOINT" ]]
 }
 
-# trusted_api_answers HOST:PORT: succeeds if an API server with the cluster's CA is ready there. PKI, our own directory with the CA, is
-# replaced by kubeadm's for this call, because a node may not have our copy yet.
+# trusted_api_answers HOST:PORT: succeeds if an API server with the cluster's CA is ready there. Unlike api_answers, it uses kubeadm's file
+# of the CA, because a node may not have our copy yet.
 trusted_api_answers() {
-  PKI=/etc/kubernetes/pki api_answers "$1" /readyz
+  [[ $(curl -s -o /dev/null -m 3 -w '%{http_code}' --cacert "$KUBEADM_PKI/ca.crt" "https://$1/readyz") == 200 ]]
 }
 
 # move_component NAME HOST:PORT: gives a component another server. MOVING_FILE is written first, so that the next run restarts the component
@@ -44,9 +44,8 @@ move_component() {
 }
 
 # move_node FUNCTION: points the kubeconfigs at the new server, and restarts the kubelet if its kubeconfig has changed. On a control plane
-# node, FUNCTION changes the kubeconfigs and restarts the other components. It is an argument because workers do not have its script.
+# node, FUNCTION changes the kubeconfigs and restarts the other components.
 move_node() {
-  # remember_access saves the kubelet's kubeconfig. restart_with_new_access puts it back if the kubelet does not work after the move.
   remember_access
   if [[ $ROLE != worker ]]; then
     "$1"
@@ -54,7 +53,6 @@ move_node() {
     move_component kubelet "$ENDPOINT"
   fi
   if grep -qsx kubelet "$MOVING_FILE"; then restart_moved_kubelet; fi
-  # end_work flushes the changes to disk, and removes the file.
   end_work "$MOVING_FILE"
 }
 

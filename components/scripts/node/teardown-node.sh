@@ -1,12 +1,10 @@
 # The part of the teardown that removes Kubernetes, the pod network and the containers from a node that has left the stack.
-# A teardown must end even if a mount or a process hangs. So each part runs as `within SECONDS LEFTOVER COMMAND`. If the time runs out,
-# `within` sets TIMED_OUT, and adds the text LEFTOVER to LEFTOVERS, the list that tells the user what stays. An empty text adds nothing.
-# `attempt` runs a command, and only notes a failure. The caller removes the directories in FOLDERS at the end, if they are empty.
+# A teardown must end even if a mount or a process hangs, so each part runs `within` a time limit.
 # Uses containerd/containerd-service.sh (CONTAINERD_UNIT), containerd/registry-files.sh (CERTS_D, remove_registry_files).
 # Uses host/adoption.sh (was_adopted), host/ipv6.sh (restore_ipv6).
-# Uses host/teardown-folders.sh (FOLDERS, empty_in_time, has_mounts_below, mounts_below, unmount_below).
-# Uses host/teardown-limits.sh (LEFTOVERS, within), lib/commands.sh (attempt), lib/files.sh (return_original).
-# Uses lib/lib.sh (LOG, MARKER, STATE), lib/paths.sh (SYSCTLS, USERS_ETCD).
+# Uses host/teardown-folders.sh (empty_in_time, has_mounts_below, mounts_below, unmount_below).
+# Uses host/teardown-limits.sh (add_leftover, has_timed_out, remove_at_end, within), lib/commands.sh (attempt).
+# Uses lib/files.sh (return_original), lib/lib.sh (LOG, MARKER, STATE), lib/paths.sh (SYSCTLS, USERS_ETCD).
 # Uses network/pod-networks.sh (NETWORK_FILES, NETWORK_FOLDERS, remove_network), node/hardened-files.sh (unharden_files).
 # Uses node/kubelet.sh (KUBELET_MOUNTS), node/node-needs.sh (NODE_MODULES_FILE, NODE_SYSCTLS_FILE).
 # Uses node/node-network.sh (RESOLV_CONF, TMPFILES), node/node-rollback.sh (FORMER_KUBELET_UNIT), node/reset.sh (run_kubeadm_reset).
@@ -15,9 +13,8 @@
 
 clean_node() {
   local ours=(/etc/kubernetes /var/lib/{kubelet,cni/results} /var/log/{pods,containers})
-  # USERS_ETCD exists if the user runs etcd, whose data may lie on this node.
+  # The data of an etcd that the user runs may lie on this node.
   [[ -f $USERS_ETCD ]] || ours+=(/var/lib/etcd)
-  # NETWORK_FOLDERS and NETWORK_FILES list what the known pod networks leave on a host.
   ours+=("${NETWORK_FOLDERS[@]}")
   stop_kubelet_in_time disable --now
   # The next two parts undo changes to the host: a firewall rule of an interrupted turn, and the file modes of `profile: hardened`.
@@ -33,11 +30,11 @@ clean_node() {
   within 60 "the files in /etc/cni/net.d" remove_cni_configuration
   within 300 "the pod network" remove_network
   empty_in_time "${ours[@]}"
-  FOLDERS+=("${ours[@]}")
+  remove_at_end "${ours[@]}"
   # The kubelet and the runtime create these directories for optional plugins.
-  FOLDERS+=(/var/lib/cni/networks /var/lib/cni)
-  FOLDERS+=(/usr/libexec/kubernetes{/kubelet-plugins{/volume{/exec,},},} /lib/modules /run/netns)
-  FOLDERS+=(/etc/cni{/net.d,} /opt/cni{/bin,} /etc/containerd{/certs.d,/conf.d,} /opt/containerd{/bin,/lib,})
+  remove_at_end /var/lib/cni/networks /var/lib/cni
+  remove_at_end /usr/libexec/kubernetes{/kubelet-plugins{/volume{/exec,},},} /lib/modules /run/netns
+  remove_at_end /etc/cni{/net.d,} /opt/cni{/bin,} /etc/containerd{/certs.d,/conf.d,} /opt/containerd{/bin,/lib,}
   # This limit is long, because the part starts swap.target, which waits 90 s for a swap device that is missing.
   within 120 "the settings of the kubelet and of the kernel" remove_node_settings
   remove_containerd
@@ -47,7 +44,7 @@ clean_node() {
 # would only kill it after 90 s.
 stop_kubelet_in_time() {
   within 20 '' attempt systemctl "$@" kubelet
-  [[ $TIMED_OUT == no ]] || within 10 "the kubelet, which does not stop" kill_unit kubelet
+  if has_timed_out; then within 10 "the kubelet, which does not stop" kill_unit kubelet; fi
 }
 
 # kill_unit UNIT: kills the unit's processes. Errors are ignored, because the unit may not exist.
@@ -60,7 +57,7 @@ kill_unit() {
 # itself may hang after it has detached a dead mount, so in a second attempt each mount gets its own process.
 unmount_volumes() {
   within 15 '' in_kubelet_directory unmount_below
-  [[ $TIMED_OUT == no ]] || within 5 '' in_kubelet_directory unmount_below --max-args=1 --max-procs=0
+  if has_timed_out; then within 5 '' in_kubelet_directory unmount_below --max-args=1 --max-procs=0; fi
 }
 
 # in_kubelet_directory FUNCTION [ARGUMENT...]: calls the function with the prefix of the volumes' mount points as its first argument.
@@ -68,10 +65,10 @@ in_kubelet_directory() {
   "$1" "$(realpath -m /var/lib/kubelet)/" "${@:2}"
 }
 
-# list_mounted_volumes: adds the volumes that are still mounted to LEFTOVERS.
+# list_mounted_volumes: adds the volumes that are still mounted to the leftovers.
 list_mounted_volumes() {
   local mount
-  while IFS= read -rd '' mount; do LEFTOVERS+=("the mount ${mount//$'\n'/?}"); done < <(in_kubelet_directory mounts_below)
+  while IFS= read -rd '' mount; do add_leftover "the mount ${mount//$'\n'/?}"; done < <(in_kubelet_directory mounts_below)
 }
 
 # reset_if_possible: runs `kubeadm reset`, unless a volume is still mounted in the kubelet's directory, which kubeadm would empty.
@@ -80,8 +77,7 @@ reset_if_possible() {
   if command -v kubeadm >/dev/null && ! in_kubelet_directory has_mounts_below; then run_kubeadm_reset attempt; fi
 }
 
-# remove_node_settings: removes our settings for the kubelet and the kernel. return_original puts back the file that the host had before
-# kubeadm-ha, or deletes ours if the host had none.
+# remove_node_settings: removes our settings for the kubelet and the kernel.
 remove_node_settings() {
   restore_ipv6
   rm -f "$KUBELET_SHUTDOWN_DELAY"
@@ -126,7 +122,7 @@ remove_containerd() {
   if installed_by_us containerd containerd.io; then
     within 30 "the mounts below $run" unmount_below "$run/"
     empty_in_time /var/lib/containerd "$run"
-    FOLDERS+=(/var/lib/containerd "$run")
+    remove_at_end /var/lib/containerd "$run"
   else
     # containerd was there before. It keeps its images, and may run other containers, such as Docker's.
     within 30 "the mounts of containers below $run" unmount_below "$run/io.containerd.runtime.v2.task/k8s.io/"
@@ -135,7 +131,6 @@ remove_containerd() {
   fi
 }
 
-# remove_containerd_settings: CERTS_D is containerd's directory for registries, and CONTAINERD_UNIT has the drop-ins of its systemd unit.
 remove_containerd_settings() {
   remove_registry_files
   return_original "$CERTS_D/_default/hosts.toml"
@@ -155,9 +150,9 @@ stop_containerd_and_shims() {
 
 # stop_containers: ends the containers that `kubeadm reset` has left, because kubeadm is not installed, has failed, or took too long.
 stop_containers() {
-  local is_stuck
+  local is_stuck=no
   within 30 '' delete_containers
-  is_stuck=$TIMED_OUT
+  if has_timed_out; then is_stuck=yes; fi
   # The kubelet creates this slice, and does not remove it.
   within 30 "processes of pods, in kubepods.slice" kill_unit kubepods.slice
   # If the deletion has timed out, the user is told which containers still run.
@@ -175,12 +170,12 @@ delete_containers() {
     ctr -n k8s.io containers delete "$1"' -
 }
 
-# list_running_containers: adds the containers that still run to LEFTOVERS.
+# list_running_containers: adds the containers that still run to the leftovers.
 list_running_containers() {
   local id pod
   for id in $(ctr -n k8s.io tasks ls 2>>"$LOG" | awk 'NR > 1 && $3 != "STOPPED" { print $1 }' || true); do
     pod=$(ctr -n k8s.io containers info "$id" 2>>"$LOG" |
       jq -r '.Labels | [.["io.kubernetes.pod.namespace", "io.kubernetes.pod.name"] | values] | join("/")' 2>>"$LOG") || true
-    LEFTOVERS+=("the container ${id:0:12}${pod:+ of the pod $pod}, which does not end")
+    add_leftover "the container ${id:0:12}${pod:+ of the pod $pod}, which does not end"
   done
 }

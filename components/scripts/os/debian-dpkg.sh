@@ -1,5 +1,4 @@
 # Finishes the work of a dpkg that was interrupted, before a step installs or removes packages. Other scripts reach it through debian.sh.
-# `attempt` runs a command and ignores its failure. `apt_retry` repeats a command that meets a lock or another passing error.
 # Uses lib/commands.sh (RUN_AGAIN, attempt, run_or_die), lib/lib.sh (die, note), lib/wait.sh (wait_until), os/debian.sh (apt_retry).
 
 # dpkg_interrupted: succeeds if dpkg was interrupted, by a power failure or because a step was ended. apt refuses to work until dpkg's

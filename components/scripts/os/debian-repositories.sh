@@ -1,24 +1,39 @@
 # Gives apt the repositories of Kubernetes and Docker, or the stack's mirror, and their keys. Our installations use a separate list of
 # sources, so the host's own list stays as it is until `kubeadm-ha release` hands the host back to the user.
-# APT_SOURCE is the mirror's line `deb …`, or empty without a mirror. OUR_APT_ENTRIES collects our list's lines, and apt_write_sources
-# writes them to OUR_APT_DIRECTORY. debian.sh defines these two, and the other constants, such as KEYRINGS and the advice USE_MIRROR.
-# shellcheck disable=SC2153 # debian.sh sets OUR_APT_DIRECTORY.
-# Uses lib/commands.sh (RUN_AGAIN), lib/files.sh (write_if_changed), lib/lib.sh (STEP, die, note), lib/proxy.sh (use_proxy).
-# Uses os/debian.sh (APT_OF_KUBERNETES, APT_OUTDATED_KEY, APT_UPSTREAM, CONTAINERD_SOURCE, KEYRINGS, OUR_APT_DIRECTORY, OUR_APT_ENTRIES).
-# Uses os/debian.sh (USE_MIRROR, install_packages, missing_packages).
-# Reads the parameters APT_KEY, APT_SOURCE, CONTAINERD_PACKAGE, ID, KUBELET_REPOSITORY, KUBERNETES_REPOSITORY, VERSION_CODENAME.
+# Uses lib/files.sh (write_if_changed), lib/lib.sh (die, note), lib/proxy.sh (use_proxy), os/debian-advice.sh (mirror_advice).
+# Uses os/debian.sh (APT_UPSTREAM, CONTAINERD_SOURCE, OUR_APT_DIRECTORY, install_packages, missing_packages).
+# Reads the parameters APT_KEY, APT_SOURCE, ID, KUBELET_REPOSITORY, KUBERNETES_REPOSITORY, VERSION_CODENAME.
+
+KEYRINGS=/etc/apt/keyrings
+# The lines `deb …` of our list: APT_SOURCE, which is the mirror's line, or without a mirror the lines that add_repositories appends.
+OUR_APT_ENTRIES=${APT_SOURCE:-}
+
+has_package_mirror() {
+  [[ -n ${APT_SOURCE:-} ]]
+}
+
+has_our_repositories() {
+  [[ -n $OUR_APT_ENTRIES ]]
+}
+
+# with_temporary_repositories COMMAND...: runs the command, and then forgets the repositories that it has added.
+with_temporary_repositories() {
+  local OUR_APT_ENTRIES=$OUR_APT_ENTRIES
+  "$@"
+}
 
 # trust_mirror: installs the mirror's key, if the stack has a mirror.
 trust_mirror() {
-  if [[ -n $APT_SOURCE ]]; then write_if_changed "$KEYRINGS/kubeadm-ha.asc" 0644 "$APT_KEY"; fi
+  if has_package_mirror; then write_if_changed "$KEYRINGS/kubeadm-ha.asc" 0644 "$APT_KEY"; fi
 }
 
 # add_repositories PACKAGE...: adds the repository of Kubernetes to our list. Docker's is added too if containerd.io is among the packages.
+# With a mirror, KUBERNETES_REPOSITORY is empty, and nothing is added.
 add_repositories() {
+  [[ -n $KUBERNETES_REPOSITORY ]] || return 0
   # install_packages would first finish an interrupted installation, which may need the repositories that are not added yet. So it is only
   # called if a package is missing.
   [[ -z $(missing_packages curl ca-certificates) ]] || install_packages curl ca-certificates
-  # The last three arguments are the command that fetches the keyring: apt_kubernetes_keyring, with its arguments DOWNLOAD and REPOSITORY.
   apt_add_repository kubeadm-ha "$KUBERNETES_REPOSITORY /" apt_kubernetes_keyring apt_download_key "$KUBERNETES_REPOSITORY"
   # A kubelet that stays at an older minor version comes from that version's repository, whose key is in the same keyring.
   [[ -z ${KUBELET_REPOSITORY:-} ]] || OUR_APT_ENTRIES+="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBELET_REPOSITORY /"$'\n'
@@ -28,10 +43,10 @@ add_repositories() {
   apt_add_repository kubeadm-ha-docker "$source" apt_download_key "${source%% *}/gpg"
 }
 
-# record_containerd_source: keeps the source of containerd.io for `kubeadm-ha maintenance`, because the host's own sources lack it.
+# record_containerd_source PACKAGE: keeps the source of containerd.io for `kubeadm-ha maintenance`, because the host's own sources lack it.
 record_containerd_source() {
   local keyring=$KEYRINGS/kubeadm-ha-docker.asc
-  if [[ $CONTAINERD_PACKAGE == containerd.io && (-n $APT_SOURCE || -f $keyring) ]]; then
+  if [[ $1 == containerd.io && (-n $APT_SOURCE || -f $keyring) ]]; then
     write_if_changed "$CONTAINERD_SOURCE" 0644 "${APT_SOURCE:-deb [signed-by=$keyring] $(apt_docker_repository)}"
   else
     rm -f "$CONTAINERD_SOURCE"
@@ -51,7 +66,7 @@ publish_repositories() {
   if [[ -n $KUBERNETES_REPOSITORY && -s $KEYRINGS/kubeadm-ha.asc ]]; then
     # The keyring is as old as the last installation, so it is fetched again: an expired key would fail the host's own updates.
     # The subshell keeps the proxy's variables from the rest of the step.
-    (PROXY_EXCEPTIONS=localhost use_proxy && apt_refresh_keyring kubeadm-ha apt_kubernetes_keyring apt_download_key "$KUBERNETES_REPOSITORY")
+    (use_proxy && apt_refresh_keyring kubeadm-ha apt_kubernetes_keyring apt_download_key "$KUBERNETES_REPOSITORY")
     wanted="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBERNETES_REPOSITORY /"
   fi
   # An earlier attempt has written the list already.
@@ -101,7 +116,7 @@ apt_refresh_keyring() {
   fi
   rm -f "$keyring.new"
   [[ -s $keyring ]] || die "the package repository's key cannot be fetched from $said" \
-    "let this host reach that address (by a proxy: /etc/environment), or $USE_MIRROR"
+    "let this host reach that address (by a proxy: /etc/environment), or $(mirror_advice)"
   note "the last key is used, because no key can be fetched from $said"
 }
 
@@ -145,49 +160,27 @@ apt_kubernetes_keyring() {
   printf '%s' "$keys" >"$file"
 }
 
-# package_advice < OUTPUT: prints what to do if the package manager has met an expired or a renewed key, and otherwise nothing.
-package_advice() {
-  local lines url keys="the Release.key of the newest minor version, followed by that of the version in use"
-  # APT_OUTDATED_KEY matches apt's reports of such a key, and APT_OF_KUBERNETES matches a report that is about Kubernetes' repository.
-  lines=$(grep -E "^[EW]: .*($APT_OUTDATED_KEY)") || return 0
-  url=$(grep -m 1 -oE 'https?://\S+' <<<"$lines" | sed -n 1p) || true
-  if [[ ! $lines =~ $APT_OF_KUBERNETES ]]; then
-    printf 'the signing key of %s has expired or was renewed: update it on this host' "${url:-a package source}"
-    [[ -z ${APT_SOURCE:-} ]] || printf '%s' "; for the stack's mirror, update mirror.apt.keyFile, and run \`pulumi up\`"
-    return
-  fi
-  printf 'the signing key of Kubernetes has expired or was renewed'
-  if apt_uses_fetched_key; then
-    printf '%s' ", and no valid key could be fetched: check that this host reaches pkgs.k8s.io; until Kubernetes publishes a renewed key," \
-      " $USE_MIRROR"
-  elif [[ $STEP == stage-conversion ]]; then
-    printf '%s' ": give this host's entry for its mirror $keys, then $RUN_AGAIN"
-  elif [[ $STEP == prepare-* ]]; then
-    printf '%s' ": mirror.apt.keyFile must have $keys"
-  else
-    printf '%s' ": delete its entry in this host's own sources, which kubeadm-ha does not need (\`grep -r pkgs.k8s.io /etc/apt\` finds it)," \
-      " or give that entry $keys"
-  fi
-}
-
-# apt_uses_fetched_key: succeeds if this step fetches the key of Kubernetes itself. The steps `prepare-*` do so without a mirror. The step
-# `stage-conversion`, of `kubeadm-ha convert`, does so if it has added our repositories.
-apt_uses_fetched_key() {
-  [[ ($STEP == prepare-* && -z $APT_SOURCE) || ($STEP == stage-conversion && -n $OUR_APT_ENTRIES) ]]
-}
-
-# apt_write_sources: writes a separate directory of sources for our installations. The host's own entries for our repositories are left
-# out, because apt refuses two entries of one repository with different keys. With a mirror all of the host's entries are left out,
+# apt_write_sources: writes the separate directory of sources for our installations. With a mirror the host's own entries are left out,
 # because the host may be unable to reach them.
 apt_write_sources() {
+  apt_write_entries "$OUR_APT_DIRECTORY" "$OUR_APT_ENTRIES"
+  has_package_mirror || apt_copy_host_sources "$OUR_APT_DIRECTORY"
+}
+
+# apt_write_entries DIRECTORY ENTRIES: replaces the directory with one that has only these lines `deb …`.
+apt_write_entries() {
+  rm -rf "$1"
+  mkdir "$1"
+  printf '%s' "$2" >"$1/kubeadm-ha.list"
+}
+
+# apt_copy_host_sources DIRECTORY: leaves out the host's entries for our repositories, because apt refuses two entries of one repository
+# with different keys.
+apt_copy_host_sources() {
   local file
-  rm -rf "$OUR_APT_DIRECTORY"
-  mkdir "$OUR_APT_DIRECTORY"
-  printf '%s' "$OUR_APT_ENTRIES" >"$OUR_APT_DIRECTORY/kubeadm-ha.list"
-  [[ -z $APT_SOURCE ]] || return 0
   for file in /etc/apt/sources.list /etc/apt/sources.list.d/*.{list,sources}; do
     [[ -f $file ]] || continue
     # A `deb` line for Kubernetes or Docker is deleted, and such a paragraph in the format of *.sources is disabled.
-    sed -E -e "/^deb.*$APT_UPSTREAM/d" -e "/^URIs:.*$APT_UPSTREAM/a Enabled: no" "$file" >"$OUR_APT_DIRECTORY/${file##*/}"
+    sed -E -e "/^deb.*$APT_UPSTREAM/d" -e "/^URIs:.*$APT_UPSTREAM/a Enabled: no" "$file" >"$1/${file##*/}"
   done
 }

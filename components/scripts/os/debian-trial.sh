@@ -1,59 +1,59 @@
 # Tries out what apt would get from a package source, without changing the host: all that apt writes goes into a temporary directory. The
 # step read-route uses this for `kubeadm-ha plan --live`. This file is sent along with that step, and is not installed on the hosts.
-# APT_SOURCE is the `deb` line of the stack's package mirror, and APT_KEY is the mirror's key. Both are empty without a mirror.
-# Uses os/debian-repositories.sh (apt_docker_repository, apt_write_sources), os/debian.sh (missing_packages).
-# Uses os/packages.sh (present_containerd).
-# Reads the parameters APT_KEY, APT_SOURCE, CONTAINERD_PACKAGE.
+# Uses os/debian-repositories.sh (apt_copy_host_sources, apt_docker_repository, apt_write_entries, has_package_mirror).
+# Uses os/debian.sh (missing_packages), os/packages.sh (present_containerd).
 
-# download_trial_lists DIRECTORY ENTRIES [own]: downloads the package lists of ENTRIES, which are lines `deb …`. With `own` it adds the
-# host's own sources, as the step `prepare` does. It prints each of apt's errors as a line `source MESSAGE`. It sets APT_TRIAL to the
-# options that make apt use the downloaded lists.
+# download_trial_lists DIRECTORY ENTRIES MIRROR-KEY [own]: downloads the package lists of ENTRIES, which are lines `deb …`. With `own` it
+# adds the host's own sources, as the step `prepare` does. It prints each of apt's errors as a line `source MESSAGE`.
 download_trial_lists() {
-  local folder=$1 entries=$2 adds_host_sources=${3:-}
-  # apt_write_sources writes the lines in OUR_APT_ENTRIES into the directory OUR_APT_DIRECTORY.
-  local OUR_APT_DIRECTORY=$folder/sources OUR_APT_ENTRIES
+  local folder=$1 entries=$2 key=$3 adds_host_sources=${4:-}
   mkdir -p "$folder"/{lists,archives}/partial
   chmod 0755 "$folder"
-  # The mirror's entry, which has `signed-by`, is checked with APT_KEY, because the host's copy of that key may be old. The other entries
-  # are marked as trusted, because only a real run fetches their keys.
-  printf '%s\n' "$APT_KEY" >"$folder/key.asc"
-  OUR_APT_ENTRIES=$(sed -E "s|signed-by=[^]]*|signed-by=$folder/key.asc|; s/^deb ([^[])/deb [trusted=yes] \1/" <<<"$entries")$'\n'
-  if needs_docker_repository; then OUR_APT_ENTRIES+="deb [trusted=yes] $(apt_docker_repository)"$'\n'; fi
-  # apt_write_sources leaves the host's sources out if APT_SOURCE is not empty. So without `own`, APT_SOURCE is set for that call.
-  if [[ -n $adds_host_sources ]]; then apt_write_sources; else APT_SOURCE=$entries apt_write_sources; fi
+  # The mirror's entry, which has `signed-by`, is checked with the given key, because the host's copy of that key may be old. The other
+  # entries are marked as trusted, because only a real run fetches their keys.
+  printf '%s\n' "$key" >"$folder/key.asc"
+  entries=$(sed -E "s|signed-by=[^]]*|signed-by=$folder/key.asc|; s/^deb ([^[])/deb [trusted=yes] \1/" <<<"$entries")
+  apt_write_entries "$folder/sources" "$entries"$'\n'
+  if [[ -n $adds_host_sources ]] && ! has_package_mirror; then apt_copy_host_sources "$folder/sources"; fi
   # The host's apt hooks are left out, because they would take this update for an update of the host's own lists.
   printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$folder/apt.conf"
-  APT_TRIAL=(-c "$folder/apt.conf" -o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$OUR_APT_DIRECTORY"
-    -o "Dir::State::lists=$folder/lists" -o "Dir::Cache=$folder" -o "Dir::Cache::archives=$folder/archives" -o "Dir::Log=$folder"
-    -o Dir::Cache::pkgcache=pkgcache.bin -o Dir::Cache::srcpkgcache= -o Debug::NoLocking=true)
-  apt-get -q "${APT_TRIAL[@]}" -o Acquire::Retries=1 -o Acquire::http::Timeout=20 update --error-on=any >"$folder/said" 2>&1 && return
+  apt_in_trial "$folder" apt-get -q -o Acquire::Retries=1 -o Acquire::http::Timeout=20 update --error-on=any >"$folder/said" 2>&1 && return
   # The update has failed, and its first two errors have the cause. The directory's name is removed, so that the same error reads the same
   # on all hosts.
   sed -nE "/Some index files/d; s|$folder/||g; s/^(E: |W: (GPG|OpenPGP))/source \2/p" "$folder/said" | sed -n 1,2p | cut -c 1-400
 }
 
-# needs_docker_repository: succeeds if the stack has no mirror, and containerd.io is the wanted or the installed package.
-needs_docker_repository() {
-  [[ -z $APT_SOURCE && -n $CONTAINERD_PACKAGE && "$CONTAINERD_PACKAGE $(present_containerd)" == *containerd.io* ]]
+# apt_in_trial DIRECTORY apt-get|apt-cache ARGUMENT...: runs the program with the sources, lists and cache of the directory.
+apt_in_trial() {
+  local folder=$1
+  "$2" -c "$folder/apt.conf" -o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$folder/sources" \
+    -o "Dir::State::lists=$folder/lists" -o "Dir::Cache=$folder" -o "Dir::Cache::archives=$folder/archives" -o "Dir::Log=$folder" \
+    -o Dir::Cache::pkgcache=pkgcache.bin -o Dir::Cache::srcpkgcache= -o Debug::NoLocking=true "${@:3}"
 }
 
-# offered_packages NAME...: prints `name version` for each version in the lists of download_trial_lists. The package's revision is cut off,
+# docker_entry_for CONTAINERD-PACKAGE: prints Docker's line `deb …` if there is no mirror, and containerd.io is wanted or installed.
+docker_entry_for() {
+  if ! has_package_mirror && [[ -n $1 && "$1 $(present_containerd "$1")" == *containerd.io* ]]; then echo "deb $(apt_docker_repository)"; fi
+}
+
+# offered_packages DIRECTORY NAME...: prints `name version` for each version in the directory's lists. The package's revision is cut off,
 # so 1.34.1-1.1 becomes 1.34.1.
 offered_packages() {
-  { apt-cache "${APT_TRIAL[@]}" madison "$@" 2>/dev/null || true; } | awk -F ' *[|] *' '{ sub(/^ */, ""); sub(/-.*/, "", $2); print $1, $2 }'
+  { apt_in_trial "$1" apt-cache madison "${@:2}" 2>/dev/null || true; } |
+    awk -F ' *[|] *' '{ sub(/^ */, ""); sub(/-.*/, "", $2); print $1, $2 }'
 }
 
-# try_installation REMOVABLE PACKAGE...: simulates installing the packages, each NAME or NAME=VERSION, from the lists of
-# download_trial_lists. It prints `lacks PACKAGE` for each one that the sources lack. For the others it prints `file URL SIZE` per download,
+# try_installation DIRECTORY REMOVABLE PACKAGE...: simulates installing the packages, each NAME or NAME=VERSION, from the directory's
+# lists. It prints `lacks PACKAGE` for each one that the sources lack. For the others it prints `file URL SIZE` per download,
 # or `refused REASON`. REMOVABLE is a regular expression for the packages that apt may remove, and may be empty. The sources must have those
 # packages too, because the step `prepare` downloads them for a rollback (containerd-package.sh).
 try_installation() {
-  local removable=$1 package offered said found=() options=(--no-install-recommends --allow-downgrades --allow-change-held-packages)
+  local folder=$1 removable=$2 package offered said found=()
+  local options=(--no-install-recommends --allow-downgrades --allow-change-held-packages)
   [[ -n $removable ]] || options+=(--no-remove)
-  # missing_packages prints the packages that are not installed, with a version as apt's pattern NAME=VERSION-*. sed removes the `-*`, so
-  # that the text can be compared with the offered versions.
-  for package in $(missing_packages "${@:2}" | sed 's/-\*$//'); do
-    offered=$(offered_packages "${package%%=*}" | tr ' ' =)
+  # sed removes the `-*` of apt's pattern NAME=VERSION-*, so that the text can be compared with the offered versions.
+  for package in $(missing_packages "${@:3}" | sed 's/-\*$//'); do
+    offered=$(offered_packages "$folder" "${package%%=*}" | tr ' ' =)
     if grep -qxF "$package" <<<"$offered" || [[ $package != *=* && -n $offered ]]; then
       found+=("$package")
     else
@@ -63,12 +63,12 @@ try_installation() {
   ((${#found[@]} > 0)) || return 0
   # This call turns NAME=VERSION into apt's pattern again.
   mapfile -t found < <(missing_packages "${found[@]}")
-  if said=$(apt-get -q -y "${APT_TRIAL[@]}" install --print-uris "${options[@]}" "${found[@]}" 2>&1); then
+  if said=$(apt_in_trial "$folder" apt-get -q -y install --print-uris "${options[@]}" "${found[@]}" 2>&1); then
     sed -nE "s/^'([^']+)' \S+ ([0-9]+).*/file \1 \2/p" <<<"$said"
     for package in $(apt_removed <<<"$said"); do
       if [[ ! $package =~ ^($removable)$ ]]; then
         printf 'refused it would remove %s\n' "$package"
-      elif [[ -z $(offered_packages "$package") ]]; then
+      elif [[ -z $(offered_packages "$folder" "$package") ]]; then
         printf 'lacks %s\n' "$package"
       fi
     done

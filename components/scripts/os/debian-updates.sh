@@ -103,7 +103,6 @@ pending_updates() {
 finish_interrupted_updates() {
   dpkg_interrupted || return 0
   dpkg_finish
-  # The arguments are the command with which the half-unpacked packages are installed again.
   dpkg_reinstall_half_unpacked apt_retry apt_of_host install
 }
 
@@ -126,11 +125,11 @@ reboot_needed() {
 
 # apt_of_host ARGUMENT...: runs apt-get with the host's own package sources, the source of containerd.io, and the host's HTTP proxy.
 apt_of_host() {
+  local url list=sources.list
   (
     # debian.sh suspends needrestart while kubeadm-ha installs its own packages. Here needrestart should restart the updated services.
     unset NEEDRESTART_SUSPEND
-    PROXY_EXCEPTIONS=localhost use_proxy
-    list=sources.list
+    use_proxy
     # CONTAINERD_SOURCE has the line `deb OPTIONS URL …` from which we have installed containerd.io. It goes into a temporary copy of
     # sources.list, unless the host has that URL already: apt refuses two entries of one repository with different keys.
     if read -r _ _ url _ 2>/dev/null <"$CONTAINERD_SOURCE" && ! apt_host_has_source "$url"; then

@@ -1,40 +1,27 @@
 # Finds, installs, repairs and removes packages on Debian and Ubuntu, for all steps. Only this file and debian-*.sh know apt and dpkg.
-# A port to another family of Linux has to define what other scripts use of this file: the variables from here down to PACKAGE_NOISE, and
-# the functions whose names do not begin with apt_ or dpkg_.
+# A port to another family of Linux has to define what other scripts use of these files: a few variables, and the functions whose names do
+# not begin with apt_ or dpkg_.
 # A package is given as NAME, or as NAME=VERSION with the version of its program, such as kubelet=1.37.2.
-# The step's parameter APT_SOURCE is the stack's mirror as a line `deb [OPTIONS] URL …`. It is empty if the stack has no mirror.
-# OUR_PACKAGES is the file that lists the packages that our steps have installed. The teardown removes them.
-# Uses lib/commands.sh (RUN_AGAIN, attempt, find_causes_with, run_logged, run_or_die), lib/lib.sh (LOG, STATE, die, note).
+# Uses lib/commands.sh (RUN_AGAIN, attempt, find_causes_with, run_logged, run_or_die), lib/lib.sh (LOG, STATE, as_number, die, note).
+# Uses os/debian-advice.sh (package_advice, source_advice).
 # Uses os/debian-dpkg.sh (dpkg_finish, dpkg_interrupted, dpkg_packages_in, dpkg_reinstall_half_unpacked, dpkg_resume_from, dpkg_unfinished).
-# Uses os/debian-repositories.sh (apt_write_sources, package_advice), os/packages.sh (OUR_PACKAGES).
-# Reads the parameters APT_SOURCE.
+# Uses os/debian-repositories.sh (apt_write_sources), os/packages.sh (OUR_PACKAGES, without_owning_packages).
 
 # The kubelet's unit reads the user's arguments from this file.
 KUBELET_ARGUMENTS_FILE=/etc/default/kubelet
 # cloud-init may write /etc/hosts from this template.
 HOSTS_TEMPLATE=/etc/cloud/templates/hosts.debian.tmpl
-# These texts go into the advice for a host that cannot reach a repository.
-USE_MIRROR="set mirror.apt"
-MIRROR_ADVICE="; \`kubeadm-ha plan --live\` lists all that the mirror lacks"
 
-# needrestart would restart the kubelet after each installation.
 find_causes_with package_advice
+# needrestart would restart the kubelet after each installation.
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
 
-KEYRINGS=/etc/apt/keyrings
 # Our installations read their sources from this directory, and not from /etc/apt. apt_write_sources fills it.
 OUR_APT_DIRECTORY=$STATE/sources.list.d
 # This file has the entry of apt's source list that containerd.io comes from.
 CONTAINERD_SOURCE=$STATE/containerd.list
-SOURCE_ADVICE="check that the package source answers and has all files ($OUR_APT_DIRECTORY on the host), then $RUN_AGAIN${APT_SOURCE:+$MIRROR_ADVICE}"
-# APT_OUTDATED_KEY matches apt's report of an expired key, or of a key that was renewed after the repository was signed. The wording is that
-# of gpgv, or of sqv on Debian 13. APT_OF_KUBERNETES recognizes Kubernetes' source in such a report, by its address or its key.
-APT_OUTDATED_KEY='EXPKEYSIG|KEYEXPIRED|Expired on |No binding signature at time'
-APT_OF_KUBERNETES='(pkgs|packages)\.k8s\.io|isv:kubernetes|234654DA9A296436'
-# This pattern matches the repositories of Kubernetes and Docker, which add_repositories (debian-repositories.sh) adds.
+# This pattern matches the repositories of Kubernetes and Docker.
 APT_UPSTREAM='(pkgs\.k8s\.io|download\.docker\.com)'
-# These are the lines `deb …` that we add to OUR_APT_DIRECTORY: the mirror's line, or else the lines that add_repositories appends.
-OUR_APT_ENTRIES=${APT_SOURCE:-}
 
 # Package archives are not kept. An existing configuration file stays as it is, because dpkg would ask and get no answer.
 APT_GET=(apt-get -q -y -o DPkg::Lock::Timeout=1800 -o Acquire::Retries=3 -o APT::Get::List-Cleanup=0
@@ -117,29 +104,28 @@ package_of() {
 
 # --- Installing
 
-# install_packages PACKAGE...: installs the missing packages. Everything that comes with them is added to the file OUR_PACKAGES, which
-# lists what the teardown removes.
+# install_packages PACKAGE...: installs the missing packages. Everything that comes with them is added to OUR_PACKAGES.
 install_packages() {
-  local missing
-  # An interrupted installation is finished first. The function apt_install is passed along, and installs the half-unpacked packages again.
-  if dpkg_interrupted; then
-    dpkg_finish
-    dpkg_reinstall_half_unpacked apt_install
-    run_or_die "an installation that was interrupted here cannot be finished" "$SOURCE_ADVICE" apt_install --fix-broken
-  fi
-  mapfile -t missing < <(missing_packages "$@")
-  ((${#missing[@]} > 0)) || return 0
-  note "installing ${missing[*]}"
-  run_or_die "not all of these can be installed: ${missing[*]}" "$SOURCE_ADVICE" apt_install "${missing[@]}"
+  apt_install_missing apt_install "$(source_advice)" "$@"
 }
 
 # install_by_exact_names FIX NAME...: like install_packages, for names that a user has written. FIX is the advice for a wrong name.
 install_by_exact_names() {
-  # install_packages sees these two local variables in place of the global ones. Without Pattern-Only, apt-get would take an unknown name
-  # with a dot or a plus for a regular expression, and install all packages that match.
-  local APT_GET=("${APT_GET[@]}" -o APT::Cmd::Pattern-Only=true)
-  local SOURCE_ADVICE="$1; otherwise $SOURCE_ADVICE"
-  install_packages "${@:2}"
+  apt_install_missing apt_install_exactly "$1; otherwise $(source_advice)" "${@:2}"
+}
+
+# apt_install_missing INSTALL FIX PACKAGE...: finishes an interrupted installation, and gives the missing packages to the function INSTALL.
+apt_install_missing() {
+  local install=$1 fix=$2 missing
+  if dpkg_interrupted; then
+    dpkg_finish
+    dpkg_reinstall_half_unpacked "$install"
+    run_or_die "an installation that was interrupted here cannot be finished" "$fix" "$install" --fix-broken
+  fi
+  mapfile -t missing < <(missing_packages "${@:3}")
+  ((${#missing[@]} > 0)) || return 0
+  note "installing ${missing[*]}"
+  run_or_die "not all of these can be installed: ${missing[*]}" "$fix" "$install" "${missing[@]}"
 }
 
 # missing_packages PACKAGE...: prints the packages that are not installed, one a line, as the package manager names them.
@@ -168,7 +154,7 @@ download_packages() {
   ((${#missing[@]} > 0)) || return 0
   note "downloading ${missing[*]}"
   mkdir -p "$1/partial"
-  run_or_die "not all of these can be downloaded: ${missing[*]}" "$SOURCE_ADVICE" \
+  run_or_die "not all of these can be downloaded: ${missing[*]}" "$(source_advice)" \
     apt_install -o "Dir::Cache::archives=$1" --allow-change-held-packages --download-only "${missing[@]}"
 }
 
@@ -190,11 +176,11 @@ download_replacement() {
   note "downloading ${*:2}"
   mkdir -p "$1/partial"
   # APT::Get::Remove overrides apt_install's --no-remove, with which apt would refuse a conflicting package. A download removes nothing.
-  OUR_PACKAGES=/dev/null run_or_die "not all of these can be downloaded: ${*:2}" "$SOURCE_ADVICE" \
+  without_owning_packages run_or_die "not all of these can be downloaded: ${*:2}" "$(source_advice)" \
     apt_install -o "Dir::Cache::archives=$1" -o APT::Get::Remove=true --download-only --reinstall "${@:2}"
   # apt does not fail for an installed package that no source has.
   for name in "${@:2}"; do
-    grep -qxF "$name" <(downloaded_names "$1") || die "no package source has $name" "$SOURCE_ADVICE"
+    grep -qxF "$name" <(downloaded_names "$1") || die "no package source has $name" "$(source_advice)"
   done
 }
 
@@ -282,6 +268,11 @@ apt_install() {
   apt_retry apt_install_once "$@"
 }
 
+# Without Pattern-Only, apt-get would take an unknown name with a dot or a plus for a regular expression, and install all that match.
+apt_install_exactly() {
+  apt_install -o APT::Cmd::Pattern-Only=true "$@"
+}
+
 # apt_install_once ARGUMENT...: updates the package lists, adds the new packages to OUR_PACKAGES, and installs them.
 apt_install_once() {
   local update_errors install=(install --no-install-recommends --no-remove --allow-downgrades "$@")
@@ -298,15 +289,21 @@ apt_install_once() {
   return 1
 }
 
-# apt_retry COMMAND...: runs the command, and prints the output of its last try. The command is repeated in two cases:
-# - While it meets a lock, for up to APT_SECONDS. After a boot apt-daily holds locks; apt waits only for some, and apt-mark for none.
-# - Up to twice after any other error, because a server may fail now and then. This leaves out apt-mark, which asks no server.
+# apt_retry COMMAND...: runs the command with retries, and waits half an hour for a lock.
 apt_retry() {
-  local begin=$SECONDS tries=1 said may_retry
+  apt_retry_for 1800 "$@"
+}
+
+# apt_retry_for SECONDS COMMAND...: runs the command, and prints the output of its last try. The command is repeated in two cases:
+# - While it meets a lock, for up to SECONDS. After a boot apt-daily holds locks; apt waits only for some, and apt-mark for none.
+# - Up to twice after any other error, because a server may fail now and then. This leaves out apt-mark, which asks no server.
+apt_retry_for() {
+  local limit=$1 begin=$SECONDS tries=1 said may_retry
+  shift
   until said=$("$@" 2>&1); do
     may_retry=no
     if [[ $said =~ "E: Could not get lock"|"E: Unable to acquire"|"locked by" ]]; then
-      if ((SECONDS - begin < ${APT_SECONDS:-1800})); then may_retry=yes; fi
+      if ((SECONDS - begin < $(as_number "$limit"))); then may_retry=yes; fi
     elif [[ $1 != apt-mark ]] && ((tries++ < 3)); then
       may_retry=yes
     fi
@@ -336,7 +333,7 @@ unpack_installed_version() {
   local version
   version=$(dpkg-query -W -f '${Version}' "$2")
   mkdir -p "$1/partial"
-  run_or_die "$2 $version cannot be downloaded" "$SOURCE_ADVICE" \
+  run_or_die "$2 $version cannot be downloaded" "$(source_advice)" \
     apt_install -o "Dir::Cache::archives=$1" --allow-change-held-packages --download-only --reinstall "$2=$version"
   # apt does not fail for an installed package that no source has.
   has_downloads "$1" || die "no package source has $2 $version, so its binary stays corrupt" \
@@ -360,7 +357,7 @@ remove_packages() {
     ((${#unfinished[@]} == 0)) || attempt dpkg --purge --force-depends --force-remove-reinstreq "${unfinished[@]}"
   fi
   for mark in unhold auto; do
-    APT_SECONDS=300 apt_retry apt-mark "$mark" "${ours[@]}" >>"$LOG" 2>&1 || note "\`apt-mark $mark\` failed; continuing"
+    apt_retry_for 300 apt-mark "$mark" "${ours[@]}" >>"$LOG" 2>&1 || note "\`apt-mark $mark\` failed; continuing"
   done
   mapfile -t unneeded < <("${apt[@]}" --simulate autoremove 2>>"$LOG" | awk '/^Remv / { print $2 }' |
     grep -xFf <(printf '%s\n' "${ours[@]}") || true)

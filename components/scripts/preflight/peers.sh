@@ -5,7 +5,7 @@
 # Uses lib/lib.sh (MARKER, warn), preflight/preflight-findings.sh (finding, is_prepared_or_adoptee, warn_later).
 
 # check_suspected < SUSPECTED: reports each suspected conflict that still exists: an identity that a clone shares, or a missing route to a
-# peer. A virtual IP that no host has yet counts as a peer. `finding` records a problem, which makes the preflight fail.
+# peer. A virtual IP that no host has yet counts as a peer.
 check_suspected() {
   local kind value other own
   own=$(identities)

@@ -10,7 +10,8 @@ finding() {
   FINDINGS+=("$*")
 }
 
-fail_with_findings() {
+fail_if_findings() {
+  ((${#FINDINGS[@]} > 0)) || return 0
   {
     printf '%s: does not meet the requirements of its role, %s; nothing was changed:\n' "$HOST_NAME" "$ROLE"
     printf '  - %s\n' "${FINDINGS[@]}"
@@ -21,6 +22,10 @@ fail_with_findings() {
 # warn_later PROBLEM FIX: keeps a warning until the preflight has passed.
 warn_later() {
   LATE_WARNING+=$(warn "$@")$'\n'
+}
+
+print_late_warnings() {
+  printf %s "$LATE_WARNING"
 }
 
 # is_prepared_or_adoptee: succeeds if the host is not new: it is prepared, or belongs to the cluster that is being taken over, whether or

@@ -2,18 +2,18 @@
 # The part of the preflight that concerns firewalls. It detects a firewall that the host has of its own, and checks that kubeadm-ha's
 # firewall (the setting `firewall`) would admit this host on the other hosts.
 # Uses lib/lib.sh (MARKER, not_checked), preflight/preflight-findings.sh (finding), preflight/preflight-routes.sh (report_detour).
-# Reads the parameters FIREWALL_PEERS, POD_SUBNET, TRUSTED_NETWORKS.
+# Reads the parameters FIREWALL_PEERS, TRUSTED_NETWORKS.
 
-# report_firewall: prints `firewall KIND` if a new host, which has no marker yet, has a firewall of its own. KIND is `ufw`, `firewalld`, or
-# `rules` for plain rules of nftables or iptables. This is no error, because the firewall may already allow the cluster's ports. The Pulumi
-# program reads the line, and tells the user which ports to allow (components/render/hosts/firewallAdvice.ts).
+# report_firewall POD-SUBNET: prints `firewall KIND` if a new host has a firewall of its own. KIND is `ufw`, `firewalld`, or `rules` for
+# plain rules of nftables or iptables. This is no error, because the firewall may already allow the cluster's ports. The Pulumi program
+# reads the line, and tells the user which ports to allow (components/render/hosts/firewallAdvice.ts).
 report_firewall() {
   local kind
   if [[ $(ufw status 2>/dev/null) == "Status: active"* ]]; then
     kind=ufw
   elif [[ $(firewall-cmd --state 2>&1) == running ]]; then
     kind=firewalld
-  elif denies_by_default; then
+  elif denies_by_default "$1"; then
     kind=rules
   else
     return 0
@@ -44,8 +44,8 @@ ssh_connection() {
   done
 }
 
-# denies_by_default: succeeds if the host refuses all incoming or forwarded packets that no rule has accepted. A chain does that by its
-# policy, or by a rule without a condition.
+# denies_by_default POD-SUBNET: succeeds if the host refuses all incoming or forwarded packets that no rule has accepted. A chain does that
+# by its policy, or by a rule without a condition.
 denies_by_default() {
   local rules
   if ! rules=$(nft list ruleset 2>/dev/null); then
@@ -57,10 +57,10 @@ denies_by_default() {
   fi
   # awk looks for the policy `drop`, or for a rule that has at most a counter before `reject` or `drop`. `checked` is 1 inside these chains:
   # - every input chain;
-  # - on a node, every forward chain, because a node forwards its pods' packets. POD_SUBNET is empty on other hosts.
+  # - on a node, every forward chain, because a node forwards its pods' packets. POD-SUBNET is empty on other hosts.
   # The exception is iptables' chain FORWARD, which nft lists in the tables `ip filter` and `ip6 filter`. flannel and kube-proxy add rules
   # to that chain, which accept their packets before its policy applies.
-  awk -v pods="$POD_SUBNET" '
+  awk -v pods="$1" '
     /^table / { table = $2 " " $3 }
     / hook input / || (pods != "" && / hook forward / && table !~ /^ip6? filter$/) { checked = 1; if (/policy drop/) found = 1 }
     /^\t}/ { checked = 0 }

@@ -1,5 +1,4 @@
-# The part of the preflight that checks a node's IPv6 address and routes in a dual-stack cluster. `finding` records a problem that fails the
-# preflight, and `warn` only prints a warning. The host's name is put in front of both texts.
+# The part of the preflight that checks a node's IPv6 address and routes in a dual-stack cluster.
 # Uses lib/lib.sh (warn), preflight/peers.sh (own_interface), preflight/preflight-findings.sh (finding, is_prepared_or_adoptee).
 # Uses preflight/preflight-routes.sh (colliding_route).
 # Reads the parameters IPV6_ADDRESS, IPV6_POD_SUBNET, IPV6_SERVICE_SUBNET, NETWORK_CARD_FOR.

@@ -3,7 +3,7 @@
 # Nothing on a disk tells a node from its copy, or a cluster in use from a forgotten one. So each fix names the case in which it is harmless.
 # Uses host/adoptee.sh (advice_for_changed_host, has_changed_since_adopt, is_adoptee), lib/lib.sh (MARKER, STATE, owner).
 # Uses preflight/former-installer.sh (check_former_installer), preflight/former-network.sh (check_former_network).
-# Uses preflight/preflight-findings.sh (fail_with_findings, finding, is_prepared_or_adoptee).
+# Uses preflight/preflight-findings.sh (fail_if_findings, finding, is_prepared_or_adoptee).
 # Reads the parameters POD_FILES, PORTS.
 
 # check_owner: ends the preflight if the machine has another owner, and otherwise reports what a former one has left on a new host.
@@ -90,7 +90,7 @@ has_files() {
 refuse_as_taken() {
   finding "$1"
   check_ports
-  fail_with_findings
+  fail_if_findings
 }
 
 # check_ports: reports the role's ports that are in use on a new host.

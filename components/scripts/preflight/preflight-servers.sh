@@ -1,25 +1,25 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter of preflight.sh
 # The part of the preflight for the hosts whose address others depend on: control plane nodes, etcd hosts and load balancers.
 # Uses lib/lib.sh (MARKER, STATE, warn), preflight/preflight-findings.sh (finding).
-# Reads the parameters ENDPOINT, ENDPOINT_MOVES, VIRTUAL_IP.
+# Reads the parameters ENDPOINT_MOVES.
 
-# check_virtual_ip INTERFACE: reports if the virtual IP is not in a network that is directly attached to the interface.
+# check_virtual_ip VIRTUAL-IP INTERFACE: reports if the virtual IP is not in a network that is directly attached to the interface.
 check_virtual_ip() {
-  [[ -n $(ip -4 route show match "$VIRTUAL_IP" dev "$1" scope link) ]] ||
-    finding "is in another network than loadBalancer.virtualIp, $VIRTUAL_IP; choose a free address of the network of $ADDRESS (clouds: kubeadm-ha/docs/start/topologies.md)"
+  [[ -n $(ip -4 route show match "$1" dev "$2" scope link) ]] ||
+    finding "is in another network than loadBalancer.virtualIp, $1; choose a free address of the network of $ADDRESS (clouds: kubeadm-ha/docs/start/topologies.md)"
 }
 
-# check_control_plane: reports if the stack file changes the API endpoint or the address of a control plane node that is set up.
+# check_control_plane ENDPOINT: reports if the stack file changes the API endpoint or the address of a control plane node that is set up.
 # - The endpoint may only change by a move (`formerLoadBalancer`), for which ENDPOINT_MOVES is set. If a move fails early and is reverted,
 #   the stack's kubeconfig ($STATE/admin.conf) may have the abandoned endpoint. So a match in kubeadm's admin.conf is enough.
 # - The address may only change if kubelet.conf is gone, because the host is then set up again.
 check_control_plane() {
-  local endpoint address
-  # Only a control plane node gets ENDPOINT. It is set up if it has the stack's kubeconfig, and has joined or has run `kubeadm init`.
-  [[ -n $ENDPOINT && -f $STATE/admin.conf && (-f $STATE/joined || -f $STATE/kubeadm-init-ended) ]] || return 0
+  local wanted=$1 endpoint address
+  # Only a control plane node gets an endpoint. It is set up if it has the stack's kubeconfig, and has joined or has run `kubeadm init`.
+  [[ -n $wanted && -f $STATE/admin.conf && (-f $STATE/joined || -f $STATE/kubeadm-init-ended) ]] || return 0
   endpoint=$(sed -n 's|^ *server: https://||p' "$STATE/admin.conf")
-  [[ $endpoint == "$ENDPOINT" || -n $ENDPOINT_MOVES ]] || grep -qsx " *server: https://$ENDPOINT" /etc/kubernetes/admin.conf ||
-    finding "has the endpoint $endpoint, which cannot change to $ENDPOINT without formerLoadBalancer (kubeadm-ha/docs/operate/endpoint.md); set endpoint (kind existing: loadBalancer.endpoint) to ${endpoint%:*}, and loadBalancer.port to ${endpoint#*:}"
+  [[ $endpoint == "$wanted" || -n $ENDPOINT_MOVES ]] || grep -qsx " *server: https://$wanted" /etc/kubernetes/admin.conf ||
+    finding "has the endpoint $endpoint, which cannot change to $wanted without formerLoadBalancer (kubeadm-ha/docs/operate/endpoint.md); set endpoint (kind existing: loadBalancer.endpoint) to ${endpoint%:*}, and loadBalancer.port to ${endpoint#*:}"
   # Without a stacked etcd there is no such manifest, and no address to compare.
   address=$(sed -n 's|.*--initial-advertise-peer-urls=https://\(.*\):.*|\1|p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null) || return 0
   [[ $address == "$ADDRESS" || ! -e /etc/kubernetes/kubelet.conf ]] ||

@@ -1,9 +1,7 @@
 # The preflight's warnings about routes, name servers, the clock and containerd. Each of these may be intended, so none refuses the host.
-# `warn PROBLEM FIX` prints a warning. An adoptee is a host that is being taken over. The variables in capitals are parameters of the step
-# `preflight`, except for MARKER, the file that says to which cluster the host belongs.
 # Uses lib/lib.sh (MARKER, not_checked, warn), os/debian.sh (is_as_packaged), preflight/peers.sh (in_container).
 # Uses preflight/preflight-findings.sh (is_prepared_or_adoptee), preflight/preflight-routes.sh (colliding_route, diverting_route).
-# Reads the parameters CONTAINERD_PACKAGE, POD_RESOLV_CONF, POD_SUBNET, SERVICE_SUBNET.
+# Reads the parameters POD_RESOLV_CONF, POD_SUBNET, SERVICE_SUBNET.
 
 # warn_of_networks: warns if the pod or Service network hides a network that this host has a route to. This is only a warning, because an
 # existing cluster cannot change its networks.
@@ -44,13 +42,12 @@ warn_of_clock() {
     "install chrony, or \`timedatectl set-ntp true\`"
 }
 
-# warn_of_containerd: warns that the preparation will replace a config.toml that differs from the package's own file. Only keys are shown,
-# because values may be passwords.
+# warn_of_containerd PACKAGE: warns that the preparation will replace a new node's config.toml that differs from the package's own file.
+# Only keys are shown, because values may be passwords.
 warn_of_containerd() {
   local file=/etc/containerd/config.toml keys
-  # Only a new node that already has a config.toml is checked. CONTAINERD_PACKAGE is empty unless the host is a node.
-  [[ -n $CONTAINERD_PACKAGE && -f $file ]] && ! is_prepared_or_adoptee || return 0
-  ! is_as_packaged $file "$CONTAINERD_PACKAGE" || return 0
+  [[ -f $file ]] && ! is_prepared_or_adoptee || return 0
+  ! is_as_packaged $file "$1" || return 0
   # grep prints each [table] and each key, except for `version` and for `root`, whose value we keep. If grep finds none, nothing is lost.
   keys=$(grep -oP '^\s*\K(\[.*\]|(?!(root|version)\b)\w+(?=\s*=))' $file | paste -sd ' ' | cut -c 1-600) || return 0
   warn "$file is replaced, and these settings end: $keys" \

@@ -1,7 +1,7 @@
 # The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that API servers reach kubelets, as `kubectl logs` and `kubectl
 # exec` need it.
 # Uses api/cluster-record.sh (cluster_record), api/kube.sh (apply_objects), api/serving-requests.sh (pending_certificate_hint).
-# Uses api/test-objects.sh (PROBE_LABELS), lib/records.sh (pick), node/node-smoke-test.sh (NODE_PROBE).
+# Uses api/test-objects.sh (PROBE_LABELS), lib/records.sh (pick), node/node-test-pod.sh (NODE_PROBE).
 # Uses smoke-test/cluster-smoke-test.sh (all_pass, fail_check, kube_at_tested_server).
 
 # check_kubelets_answer NAMES: checks that an API server reaches the kubelets of these nodes. Nodes that are down are left out.

@@ -8,7 +8,7 @@
 # ANSWER. Both always fail, so `COMMAND || fail_check ... || return 1` returns whenever COMMAND fails.
 # Uses api/kube.sh (kube), api/test-objects.sh (PROBE, probe_labels), lib/fault.sh (FAULT), lib/lib.sh (LOG, as_number).
 # Uses lib/records.sh (among, pick), lib/wait.sh (wait_until), network/pod-networks.sh (NETWORK_DAEMONS, NETWORK_POD_LISTS).
-# Uses node/node-smoke-test.sh (pod_process).
+# Uses node/node-test-pod.sh (pod_process).
 # Uses smoke-test/cluster-smoke-test.sh (ANSWER, CHECK_SECONDS, all_pass, fail_check, fail_with_write_error).
 # Uses smoke-test/test-pods.sh (probes_are), smoke-test/user-policies.sh (REFUSAL, REFUSAL_FIX, skip_check).
 # Reads the parameters DNS_ADDRESS, DNS_DOMAIN, DUAL_STACK, POD_NETWORK_HELP.

@@ -8,7 +8,7 @@
 # - STILL_FAILING: the nodes that have not passed the present check yet, one per line.
 # Uses api/kube.sh (kube), api/test-objects.sh (ADMISSION_REFUSES, PROBE, PROBE_SIZES, probe_daemon, probe_pod, refusal_in).
 # Uses lib/commands.sh (attempt), lib/lib.sh (LOG, warn), lib/records.sh (JQ_COLUMNS, among, except, pick), lib/wait.sh (wait_until).
-# Uses node/node-smoke-test.sh (sandbox_image).
+# Uses node/node-test-pod.sh (sandbox_image).
 # Uses smoke-test/cluster-smoke-test.sh (ANSWER, CHECK_SECONDS, drop_down_nodes, fail_check, fail_with_write_error, kube_at_tested_server).
 # Uses smoke-test/user-policies.sh (REFUSAL, admission_fault, failed_creation).
 

@@ -42,9 +42,12 @@ const starters = new Map(
     retry_api: 1,
     run_logged: 1,
     try_endpoint: 1,
+    apt_in_trial: 2,
+    apt_retry_for: 2,
     part: 2,
     timeout: 2,
     run_or_die: 3,
+    wait_for_output: 3,
     wait_until: 3,
   }),
 );

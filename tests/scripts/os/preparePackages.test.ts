@@ -136,11 +136,11 @@ describe("apt's lists", () => {
 
   it("are waited for with a time limit", () => {
     fail("install", 99, lock);
-    const { code, stderr } = host.prepare({}, "APT_SECONDS=300 bash -s");
+    const { code, stderr } = host.prepare();
     expect(code).toBe(1);
     expect(stderr).toContain(lock);
-    // Five minutes: a pause counts as ten seconds here.
-    expect(host.installations()).toHaveLength(31);
+    // Half an hour: a pause counts as ten seconds here.
+    expect(host.installations()).toHaveLength(181);
   });
 });
 

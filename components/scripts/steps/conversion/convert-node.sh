@@ -9,7 +9,7 @@
 # Uses conversion/conversion.sh (BEGUN, HAD_RENEWAL_TIMER, STAGED), conversion/layout.sh (without_packaged).
 # Uses inspection/services.sh (RENEWAL_TIMER), lib/commands.sh (RUN_AGAIN, attempt, cannot_check, run_logged), lib/fault.sh (FAULT, fault).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (LOG, STATE, die, note), lib/proxy.sh (use_proxy).
-# Uses lib/wait.sh (wait_until), node/node-packages.sh (KUBERNETES_PACKAGES), node/restart-kubelet.sh (restart_kubelet).
+# Uses lib/wait.sh (wait_for_output, wait_until), node/node-packages.sh (KUBERNETES_PACKAGES), node/restart-kubelet.sh (restart_kubelet).
 # Uses os/debian.sh (has_downloads, hold_packages, install_downloads, is_installed).
 : "${HOST_NAME:?}"
 
@@ -33,7 +33,6 @@ main() {
 # switch_node: installs the new programs and files, and restarts all services and containers with them.
 switch_node() {
   local name
-  # RENEWAL_TIMER is kubespray's timer for certificates. Its script removes the control plane's pods even if it finds no kubeadm.
   [[ ! -f $HAD_RENEWAL_TIMER ]] || run_logged systemctl disable --now "$RENEWAL_TIMER"
   run_logged systemctl stop kubelet
   copy_keys
@@ -110,25 +109,26 @@ has_no_tasks() {
   [[ -z $(ctr -n k8s.io tasks ls -q) ]]
 }
 
-# start_services: succeeds when the node works as before, or fails with the reason in FAULT. `fault` sets that variable, and always fails.
+# start_services: succeeds when the node works as before.
 start_services() {
-  # pods_are_back overwrites `awaited` with the pods that are missing. This first value appears in the message if the API never answers.
-  local awaited='the API does not list them'
+  local awaited
   run_logged systemctl daemon-reload
   attempt systemctl reset-failed containerd kubelet
   run_logged systemctl reenable containerd kubelet
   systemctl restart containerd >>"$LOG" 2>&1 || fault "containerd does not start" || return
   restart_kubelet || return
-  wait_until 300 "the pods" pods_are_back || fault "these pods have not become ready again: $awaited"
+  awaited=$(wait_for_output 300 "the pods" pods_are_back) ||
+    fault "these pods have not become ready again: ${awaited:-the API does not list them}"
 }
 
-# pods_are_back: succeeds if each pod in BEGUN is ready again, with new containers. It sets the caller's `awaited` to the other pods.
+# pods_are_back: succeeds if each pod in BEGUN is ready again, with new containers. It prints the other pods.
 # A pod that still shows its old containers does not count: its status is stale until the kubelet reports on it.
 pods_are_back() {
-  local now
+  local now awaited
   now=$(pods_here) || return 1
   # awk reads the recorded pods first. It prints each of them that still exists, and is not ready or has an unchanged line.
   awaited=$(awk 'NR == FNR { before[$1] = $0; next } $1 in before && ($2 != "True" || $0 == before[$1]) { print $1 }' "$BEGUN" - <<<"$now" | xargs)
+  printf %s "$awaited"
   [[ -z $awaited ]]
 }
 

@@ -4,7 +4,7 @@
 # - ENDPOINT: the API's new host:port; empty if the endpoint stays.
 # - MOVES_CALICO: `yes` if Calico's ConfigMap must get the endpoint too, or else `no`.
 # Uses api/kube.sh (ADMIN_CONF, kube), control-plane/control-plane-servers.sh (move_kube_proxy, set_server_in_map).
-# Uses conversion/conversion.sh (with_usual_keys), lib/commands.sh (RUN_AGAIN, run_logged, run_or_die), lib/lib.sh (STATE, note, warn).
+# Uses conversion/layout.sh (with_usual_keys), lib/commands.sh (RUN_AGAIN, run_logged, run_or_die), lib/lib.sh (STATE, note, warn).
 : "${HOST_NAME:?}" "${KEYS_FOLDER?}" "${ENDPOINT?}" "${MOVES_CALICO:?}"
 # shellcheck disable=SC2034 # kube reads it.
 ADMIN_CONF=/etc/kubernetes/admin.conf
@@ -12,7 +12,6 @@ ADMIN_CONF=/etc/kubernetes/admin.conf
 main() {
   install -d -m 0700 "$STATE"
   if [[ -n $KEYS_FOLDER ]]; then
-    # The filter with_usual_keys replaces KEYS_FOLDER with /etc/kubernetes/pki in all paths.
     edit_config_map kubelet-config kubelet with_usual_keys
     # A repeated `convert` learns KEYS_FOLDER from kubeadm-config. That edit therefore comes last, so that an interruption skips neither.
     edit_config_map kubeadm-config ClusterConfiguration with_usual_keys
@@ -32,16 +31,17 @@ main() {
 # move_calico: writes the endpoint into Calico's ConfigMap, and restarts the pods, which only read it when they start. The restart is caused
 # by an annotation with the endpoint in the pod template. Unlike `rollout restart`, that restarts nothing when this step runs again.
 move_calico() {
-  local map=kubernetes-services-endpoint users user
-  run_logged kube -n kube-system patch configmap "$map" --type merge \
-    -p "{\"data\": {\"KUBERNETES_SERVICE_HOST\": \"${ENDPOINT%:*}\", \"KUBERNETES_SERVICE_PORT\": \"${ENDPOINT##*:}\"}}"
+  local map=kubernetes-services-endpoint patch users user
+  patch=$(jq -nc --arg host "${ENDPOINT%:*}" --arg port "${ENDPOINT##*:}" \
+    '{data: {KUBERNETES_SERVICE_HOST: $host, KUBERNETES_SERVICE_PORT: $port}}')
+  run_logged kube -n kube-system patch configmap "$map" --type merge -p "$patch"
   # `users` gets KIND/NAME of each DaemonSet and Deployment that takes environment variables from the ConfigMap.
   users=$(kube -n kube-system get daemonsets,deployments -o json | jq -r --arg map "$map" '.items[]
     | select(any(.spec.template.spec | .. | objects | .configMapRef, .configMapKeyRef; .name == $map)) | "\(.kind)/\(.metadata.name)"')
+  patch=$(jq -nc --arg endpoint "$ENDPOINT" '{spec: {template: {metadata: {annotations: {"kubeadm-ha/endpoint": $endpoint}}}}}')
   for user in $users; do
     note "restarting $user"
-    run_logged kube -n kube-system patch "$user" --type merge \
-      -p "{\"spec\": {\"template\": {\"metadata\": {\"annotations\": {\"kubeadm-ha/endpoint\": \"$ENDPOINT\"}}}}}"
+    run_logged kube -n kube-system patch "$user" --type merge -p "$patch"
     if [[ $(kube -n kube-system get "$user" -o 'jsonpath={.spec.updateStrategy.type}') == OnDelete ]]; then
       warn "$user has the strategy OnDelete, so its pods still use the previous address" \
         "delete its pods one at a time, and keep the proxies on localhost until then"

@@ -17,7 +17,6 @@ export WITHOUT_LOCK=yes
 
 main() {
   local name
-  # `owner` prints nothing for a host without our marker, and begins with `released-` for a host that a stack has given up.
   [[ $(owner) =~ ^(released-|$) ]] ||
     die "a stack of kubeadm-ha manages this host" "change the cluster with its stack file; for another endpoint, see kubeadm-ha/docs/operate/endpoint.md"
   # An interrupted conversion leaves the file BEGUN, whose first line is the Node's name. It continues as it was prepared, without checks.

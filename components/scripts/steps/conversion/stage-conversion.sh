@@ -4,23 +4,28 @@
 #   packages/  the downloaded packages
 #   new/       the files to install, under their full paths
 #   former/    copies of the files that will be replaced or removed, for a rollback
-# Uses containerd/containerd-version.sh (CONTAINERD_TOML), conversion/conversion.sh (BEGUN, HAD_RENEWAL_TIMER, STAGED, with_usual_keys).
+# Uses containerd/containerd-version.sh (CONTAINERD_TOML), conversion/conversion.sh (BEGUN, HAD_RENEWAL_TIMER, STAGED).
 # Uses conversion/layout.sh (arguments_of, containerd_too_old, files_with_keys_folder, kubelet_argument, loose_programs, loose_units).
-# Uses conversion/layout.sh (missing_programs, parts_to_convert, running_containerd_version).
+# Uses conversion/layout.sh (missing_programs, parts_to_convert, running_containerd_version, with_usual_keys).
 # Uses inspection/services.sh (has_renewal_timer, property), lib/commands.sh (RUN_AGAIN), lib/files.sh (write_if_changed).
 # Uses lib/lib.sh (STATE, die), lib/proxy.sh (use_proxy), lib/versions.sh (older), node/node-packages.sh (CNI_PACKAGE, KUBERNETES_PACKAGES).
-# Uses os/debian-repositories.sh (add_repositories).
-# Uses os/debian.sh (KUBELET_ARGUMENTS_FILE, OUR_APT_ENTRIES, download_packages, downloaded_version, install_packages, installed_version).
-# Uses os/debian.sh (is_mirrored, unhold_packages).
+# Uses os/debian-repositories.sh (add_repositories, has_our_repositories, with_temporary_repositories).
+# Uses os/debian.sh (KUBELET_ARGUMENTS_FILE, download_packages, downloaded_version, install_packages, installed_version, is_mirrored).
+# Uses os/debian.sh (unhold_packages), os/packages.sh (without_owning_packages).
 : "${HOST_NAME:?}" "${KEYS_FOLDER?}" "${CONTAINERD_PACKAGE:?}" "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY:?}"
 
 main() {
-  local parts
   # The file BEGUN exists once convert-node has begun to change the node. former/ must then stay: it has the only copies of the old files.
   [[ ! -f $BEGUN ]] || return 0
   install -d -m 0700 "$STATE"
   use_proxy
-  install_missing_programs
+  # The packages take the place of the user's programs, so no teardown may remove them.
+  without_owning_packages stage_node
+}
+
+stage_node() {
+  local parts
+  with_temporary_repositories install_missing_programs
   rm -rf "$STAGED"
   parts=$(parts_to_convert)
   [[ -n $parts ]] || return 0
@@ -32,9 +37,7 @@ main() {
 
 # install_missing_programs: installs the tools that the node lacks, such as jq. They stay after a rollback, which needs them too.
 install_missing_programs() {
-  # add_repositories adds the official repositories to OUR_APT_ENTRIES, the extra sources for apt. `local` keeps them to this function.
-  # They are not needed if is_mirrored finds the package in the host's own sources.
-  local missing OUR_APT_ENTRIES=''
+  local missing
   mapfile -t missing < <(missing_programs)
   ((${#missing[@]} > 0)) || return 0
   if [[ " ${missing[*]} " == *" kubectl "* ]]; then
@@ -107,8 +110,8 @@ stage_containerd() {
 
 stage_kubernetes() {
   local argument arguments=() of_default_file settings
-  # OUR_APT_ENTRIES is set if stage_containerd has added the repositories already.
-  [[ -n $OUR_APT_ENTRIES ]] || is_mirrored kubelet || add_repositories
+  # stage_containerd may have added the repositories already.
+  has_our_repositories || is_mirrored kubelet || add_repositories
   download_packages "$STAGED/packages" "${KUBERNETES_PACKAGES[@]/%/=$KUBERNETES_VERSION}" "$CNI_PACKAGE"
   stage_service kubelet kubeadm kubectl
   # This file tells convert-node to disable kubespray's timer that renews certificates, and a rollback to enable it again.

@@ -1,5 +1,6 @@
 # Compares this host with its baselines, for `kubeadm-ha drift`, and changes nothing. A baseline is a step's record of what it has set up,
-# with lines `KIND NAME VALUE`. The function compare_KIND checks each line.
+# with lines `KIND NAME VALUE`. The function `compare_KIND NAME VALUE COPY` checks each line. COPY is the path of the baseline's copy of the
+# file NAME, which only exists for a file that is not secret.
 # The step prints these lines, with tabs between the columns (cli/shared/drift/hostAnswer.ts):
 # - `maintenance`, and nothing else, while `kubeadm-ha maintenance` has taken the host out of service;
 # - `baseline NAME`, before the differences from that baseline;
@@ -17,8 +18,7 @@
 export WITHOUT_LOCK=yes
 
 main() {
-  local list kind name value
-  # `owner` prints `CLUSTER-ID HOST-NAME ROLE` from the host's marker.
+  local list baseline kind name value
   [[ $(owner) == "$CLUSTER_ID $HOST_NAME "* ]] || die "this machine is not the one that the stack has prepared: $MARKER differs" \
     "check its address; for another machine see kubeadm-ha/docs/repair/replacing-hosts.md"
   if [[ -e $IN_MAINTENANCE ]]; then
@@ -29,12 +29,10 @@ main() {
   # Each baseline is a directory below BASELINES, such as `update`, whose file `list` has the lines to check.
   for list in "$BASELINES"/*/list; do
     [[ -f $list ]] || continue
-    name=${list%/list}
-    # This directory has the baseline's copies of the files that are not secret, each under its own path.
-    TEXTS=$name/texts
-    printf 'baseline\t%s\n' "${name##*/}"
+    baseline=${list%/list}
+    printf 'baseline\t%s\n' "${baseline##*/}"
     while IFS=$'\t' read -r kind name value; do
-      "compare_$kind" "$name" "$value" </dev/null
+      "compare_$kind" "$name" "$value" "$baseline/texts$name" </dev/null
     done <"$list"
     if [[ $list == "$BASELINES/update/list" && $(owner) == *" control-plane" ]]; then report_second_manifests; fi
   done
@@ -68,10 +66,10 @@ report_second_manifests() {
   while IFS=$'\t' read -r pod file; do differs manifest "$file" absent "a second manifest of $pod"; done < <(second_manifests)
 }
 
-# compare_file PATH 'MODE OWNER DIGEST': compares a file's access (its mode and owner) and its contents. A diff is only shown if it cannot
-# reveal a secret.
+# compare_file PATH 'MODE OWNER DIGEST' COPY: compares a file's access (its mode and owner) and its contents. A diff is only shown if it
+# cannot reveal a secret.
 compare_file() {
-  local access=${2% *} digest=${2##* } now text=$TEXTS$1
+  local access=${2% *} digest=${2##* } now text=$3
   if [[ ! -f $1 ]]; then
     differs file "$1" present missing
     return
@@ -86,31 +84,31 @@ compare_file() {
   elif [[ -L $1 ]] || { is_public "$access" && ! is_public "$now"; }; then
     cmp -s "$text" "$1" || differs file "$1" unchanged changed
   else
-    compare_text "$1" "$1"
+    compare_text "$1" "$text" "$1"
   fi
 }
 
-# compare_wanted_file PATH 'MODE OWNER DIGEST': works like compare_file. The kind only differs in how it was recorded: the step
+# compare_wanted_file PATH 'MODE OWNER DIGEST' COPY: works like compare_file. The kind only differs in how it was recorded: the step
 # update-static-pods takes the mode and the digest from its parameters, and not from the file on the host.
 compare_wanted_file() {
   compare_file "$@"
 }
 
-# compare_text PATH FILE: compares FILE with the baseline's copy of PATH. The diff is cut after a thousand lines.
+# compare_text PATH COPY FILE: compares FILE with the baseline's copy of PATH. The diff is cut after a thousand lines.
 compare_text() {
   local lines
-  lines=$(diff_from "$TEXTS$1" "$2") || differs file "$1" unchanged changed "$(sed '1001s/.*/…/; 1002,$d' <<<"$lines" | base64 -w 0)"
+  lines=$(diff_from "$2" "$3") || differs file "$1" unchanged changed "$(sed '1001s/.*/…/; 1002,$d' <<<"$lines" | base64 -w 0)"
 }
 
-# compare_block PATH: compares only our marked block, in a file such as /etc/hosts.
+# compare_block PATH _ COPY: compares only our marked block, in a file such as /etc/hosts.
 compare_block() {
   # A missing file is no difference, because the preparation would not create it.
-  [[ ! -f $1 ]] || compare_text "$1" <(sed -n '/^# begin kubeadm-ha$/,/^# end kubeadm-ha$/p' "$1")
+  [[ ! -f $1 ]] || compare_text "$1" "$3" <(sed -n '/^# begin kubeadm-ha$/,/^# end kubeadm-ha$/p' "$1")
 }
 
-# compare_copy PATH ORIGINAL: compares the copy of a key or a certificate with its original. Another baseline checks the original.
+# compare_copy PATH ORIGINAL COPY: compares the copy of a key or a certificate with its original. Another baseline checks the original.
 compare_copy() {
-  [[ ! -f $2 ]] || compare_file "$1" "$(mode_of_copy "$1") root:root $(digest_of "$2")"
+  [[ ! -f $2 ]] || compare_file "$1" "$(mode_of_copy "$1") root:root $(digest_of "$2")" "$3"
 }
 
 # compare_mode PATH 'MODE OWNER': compares only the access, and skips a missing path.
@@ -130,10 +128,9 @@ compare_folder() {
   [[ $(digest_of "$1") == "$2" ]] || differs file "$1" unchanged changed
 }
 
-# compare_containerd_keys PATH: reports if containerd's config.toml has keys that somebody else has added. lost_settings prints the keys
-# that are neither in CONTAINERD_CONFIG, which is the baseline's copy here, nor recorded as ours.
+# compare_containerd_keys PATH _ COPY: reports if containerd's config.toml has keys that somebody else has added.
 compare_containerd_keys() {
-  [[ ! -f $1 || -z $(CONTAINERD_CONFIG=$(<"$TEXTS$1") lost_settings) ]] || echo added-settings
+  [[ ! -f $1 || -z $(lost_settings "$(<"$3")") ]] || echo added-settings
 }
 
 # compare_drop_ins DIRECTORY: reports drop-ins that undo our settings of containerd.

@@ -2,12 +2,11 @@
 # once. If there are none, it prints warnings, and lines `KIND VALUE` with the machine's identities and routes (peers.sh), which the Pulumi
 # program compares between hosts.
 # components/steps/host.ts describes the parameters. Some are only read by the files listed below, which have further checks.
-# MARKER is the file that says to which cluster a host belongs. A new host has no marker until the step `prepare`, "the preparation".
-# Uses host/local-volumes.sh (warn_of_open_volumes), lib/lib.sh (LIBRARY, MARKER, WITHOUT_LOCK, as_number, not_checked).
+# Uses host/local-volumes.sh (warn_of_open_volumes), lib/lib.sh (LIBRARY, MARKER, WITHOUT_LOCK, as_number).
 # Uses lib/versions.sh (minor_of, older).
 # Uses os/debian.sh (distributions_containerd, installed_version, is_installed, is_supported_system, removal_command, supported_systems).
 # Uses preflight/peers.sh (check_suspected, identities, own_interface, routes, warn_of_other_interface).
-# Uses preflight/preflight-findings.sh (FINDINGS, LATE_WARNING, fail_with_findings, finding, is_prepared_or_adoptee).
+# Uses preflight/preflight-findings.sh (fail_if_findings, finding, is_prepared_or_adoptee, print_late_warnings, warn_later).
 # Uses preflight/preflight-firewall.sh (check_source_addresses, report_firewall).
 # Uses preflight/preflight-ipv6.sh (check_ipv6_address, warn_of_ipv6), preflight/preflight-owner.sh (check_owner, check_ports).
 # Uses preflight/preflight-routes.sh (report_hidden_network).
@@ -36,7 +35,7 @@ main() {
   check_address
   [[ -z $IPV6_ADDRESS ]] || check_ipv6_address
   check_owner
-  [[ $ROLE == worker ]] || check_control_plane
+  [[ $ROLE == worker ]] || check_control_plane "$ENDPOINT"
   check_ports
   check_swap
   [[ $CGROUP_V1 == accepted ]] || check_cgroups
@@ -50,33 +49,34 @@ main() {
     [[ -z $FIREWALL_PEERS ]] || check_source_addresses
   fi
   [[ -z $SUSPECTED ]] || check_suspected <<<"$SUSPECTED"
-  ((${#FINDINGS[@]} == 0)) || fail_with_findings
-  # This says whether uploads will work. It must be the first line of the output, because text before it counts as noise of the login
-  # shell, which breaks SFTP.
+  fail_if_findings
   announce_sftp
   identities
   routes
-  printf %s "$LATE_WARNING"
+  print_late_warnings
   [[ -z $SUSPECTED ]] || warn_of_other_interface <<<"$SUSPECTED"
   warn_of_networks
   [[ -z $IPV6_ADDRESS ]] || warn_of_ipv6
   warn_of_name_servers
-  report_firewall
+  report_firewall "$POD_SUBNET"
   warn_of_clock
   [[ $ROLE == worker ]] || warn_of_dhcp
   [[ -z $VOLUMES_DIRECTORY ]] || warn_of_open_volumes "$VOLUMES_DIRECTORY"
-  warn_of_containerd
+  [[ -z $CONTAINERD_PACKAGE ]] || warn_of_containerd "$CONTAINERD_PACKAGE"
+}
+
+# system_name: prints a text such as `debian 12`. VERSION_ID is optional, because Debian's testing release has none.
+system_name() {
+  # shellcheck disable=SC1091
+  (
+    . /etc/os-release 2>/dev/null || true
+    printf '%s' "${ID:-an unknown system}${VERSION_ID:+ $VERSION_ID}"
+  )
 }
 
 check_system() {
   local architecture
-  # SYSTEM, such as `debian 12`, stays set for later checks. VERSION_ID is optional, because Debian's testing release has none.
-  # shellcheck disable=SC1091
-  SYSTEM=$(
-    . /etc/os-release 2>/dev/null || true
-    printf '%s' "${ID:-an unknown system}${VERSION_ID:+ $VERSION_ID}"
-  )
-  is_supported_system "$SYSTEM" || finding "runs $SYSTEM; supported are $(supported_systems)"
+  is_supported_system "$(system_name)" || finding "runs $(system_name); supported are $(supported_systems)"
   architecture=$(uname -m)
   case $architecture in
     x86_64 | aarch64) ;;
@@ -123,7 +123,7 @@ check_address() {
   # NETWORK_CARD_FOR is the name of the pod network, if that cannot send from the loopback interface.
   [[ -z $NETWORK_CARD_FOR || $interface != lo ]] ||
     finding "has the address $ADDRESS on its loopback interface, from which $NETWORK_CARD_FOR cannot send; use the address of a network card, or another pod network: network.cni"
-  [[ -z $VIRTUAL_IP ]] || check_virtual_ip "$interface"
+  [[ -z $VIRTUAL_IP ]] || check_virtual_ip "$VIRTUAL_IP" "$interface"
 }
 
 # check_swap: reports swap that would be back at the next boot. The preparation only turns off the swap that systemd turns on.
@@ -196,7 +196,7 @@ check_kubelet() {
   fi
   if ! version=$("$program" --version 2>/dev/null); then
     # This is only a warning, because this very run may be the one that installs the kubelet again.
-    LATE_WARNING+=$(not_checked "whether this node can change to $KUBERNETES_VERSION" "see why \`kubelet --version\` fails")$'\n'
+    warn_later "not checked: whether this node can change to $KUBERNETES_VERSION" "see why \`kubelet --version\` fails"
     return
   fi
   version=${version#*v}
@@ -227,11 +227,12 @@ check_containerd() {
 
 # check_containerd_version: reports a containerd that is too old. Where the version is not known yet, the preparation checks it.
 check_containerd_version() {
-  local version fix="update it with \`kubeadm-ha maintenance\`, or on a new host with the package manager"
+  local version usual fix="update it with \`kubeadm-ha maintenance\`, or on a new host with the package manager"
   version=$(installed_version "$CONTAINERD_PACKAGE")
   # If the distribution's version is known, it stands in for a package that is not installed yet. The fix is then Docker's package.
-  if [[ $CONTAINERD_PACKAGE == containerd && -n $(distributions_containerd "$SYSTEM") ]]; then
-    version=${version:-$(distributions_containerd "$SYSTEM")} fix="set containerd.package: containerd.io (kubeadm-ha/docs/configure/containerd.md)"
+  usual=$(distributions_containerd "$(system_name)")
+  if [[ $CONTAINERD_PACKAGE == containerd && -n $usual ]]; then
+    version=${version:-$usual} fix="set containerd.package: containerd.io (kubeadm-ha/docs/configure/containerd.md)"
   fi
   [[ -z $version ]] || ! older "$version" "$LOWEST_CONTAINERD" ||
     finding "gets containerd $version from the package $CONTAINERD_PACKAGE, and Kubernetes $KUBERNETES_VERSION needs $LOWEST_CONTAINERD or later; $fix"

@@ -1,8 +1,8 @@
 # Makes a node ready for kubeadm: kernel settings, container runtime, packages and images. It runs on all nodes at once, before their joins
 # and updates. So it does not change a running kubelet, which is left to the step `update`.
 # Most parameters are read by the functions that the `# Uses` lines name. components/steps/host.ts describes the parameters.
-# Uses containerd/containerd.sh (configure_containerd, refuse_lost_settings, write_registry_mirror).
-# Uses containerd/images.sh (pull_images, remember_images), control-plane/dead-endpoint.sh (dead_endpoint_hooks).
+# Uses containerd/containerd.sh (configure_containerd, refuse_lost_settings), containerd/images.sh (pull_images, remember_images).
+# Uses containerd/registry-files.sh (write_registry_mirror), control-plane/dead-endpoint.sh (dead_endpoint_hooks).
 # Uses etcd/etcd-programs.sh (install_etcd_programs), host/ipv6.sh (forward_ipv6), host/local-volumes.sh (close_volumes, mark_below_disk).
 # Uses host/membership.sh (joined_before), host/networkd.sh (configure_networkd), host/prepare-base.sh (prepare_base).
 # Uses lib/baseline.sh (add_to_baseline, without_baseline), lib/commands.sh (attempt, run_logged, unmask), lib/files.sh (write_if_changed).
@@ -19,18 +19,14 @@
 : "${NODE_PACKAGES:=}" "${NODE_MODULES:=}" "${NODE_SYSCTLS:=}" "${VOLUMES_DIRECTORY:=}"
 
 main() {
-  # This marks the host as the cluster's, and makes it ready to install packages.
   prepare_base
   # A control plane node may still run a load balancer that the stack file no longer puts there.
   if [[ $ROLE == control-plane && $HAS_LOAD_BALANCER == no ]]; then give_up_load_balancer; fi
-  # An adopted node gets the files and kubelet flags that it would have if kubeadm-ha had set it up.
-  fit_adopted_node
-  # This ends the step if somebody has added settings to containerd's config.toml, which configure_containerd would overwrite.
+  fit_adopted_node "$IPV6_ADDRESS"
   refuse_lost_settings
   load_modules
   set_sysctls
-  forward_ipv6
-  # This keeps systemd-networkd from deleting the cluster's addresses and routes.
+  forward_ipv6 "$IPV6_ADDRESS"
   configure_networkd
   provide_resolv_conf
   turn_swap_off
@@ -38,27 +34,22 @@ main() {
   write_kubelet_drop_in
   # etcd's directory may be a mounted disk. kubeadm only sets the mode of a directory that it creates itself.
   if [[ $HAS_ETCD == yes && -d /var/lib/etcd ]]; then chmod 0700 /var/lib/etcd; fi
-  # VOLUMES_DIRECTORY holds the node's local volumes. close_volumes denies the host's other accounts access to it. mark_below_disk puts a
-  # file underneath the mount point of its disk, so that no volume is created while the disk is missing. `attempt` tolerates a failure.
   close_volumes "$VOLUMES_DIRECTORY"
   [[ -z $VOLUMES_DIRECTORY ]] || attempt mark_below_disk "$VOLUMES_DIRECTORY"
-  install_kubernetes
-  # This provides the packages, kernel modules and sysctls of the stack file's section `nodes`.
+  install_kubernetes "$CLUSTER_VERSION" "$CONTAINERD_PACKAGE" "$SERVICES" "$NODE_PACKAGES"
   provide_node_needs
   # This caches kubeadm's list of images, so kubeadm must not change after this line.
   remember_images
-  record_containerd_source
+  record_containerd_source "$CONTAINERD_PACKAGE"
   # The kubelet of a node that has joined gets new arguments in the step `update`, whose baseline has the file with the arguments.
   joined_before || without_baseline write_kubelet_arguments
   unmask kubelet.service
   run_logged systemctl enable --no-reload kubelet
-  # This records in the baseline that the kubelet is enabled, for `kubeadm-ha drift`.
   add_to_baseline enabled kubelet
-  write_registry_mirror
+  write_registry_mirror "$REGISTRY_MIRROR"
   # configure_containerd also reloads systemd, which applies the above changes of the kubelet's unit.
   configure_containerd
-  # `schedule STEP CALENDAR PARAMETERS SERVICE-TYPE TIMER-SETTING` installs a systemd timer. This one also fires when the clock is set,
-  # because certificates that were issued while the clock was wrong may be invalid afterwards.
+  # The timer also fires when the clock is set, because certificates that were issued while the clock was wrong may be invalid afterwards.
   if [[ $ROLE == control-plane ]]; then schedule renew-certificates "$(weekly)" "HOST_NAME=$HOST_NAME" oneshot OnClockChange=true; fi
   schedule_approvals
   pull_images

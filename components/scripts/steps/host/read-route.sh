@@ -11,28 +11,34 @@
 # - `apis`: ITEMS is a version of Kubernetes. Prints the APIs that clients have used and that this version lacks.
 # apt's sources are lines `deb …`: either APT_SOURCE for a mirror, whose key is APT_KEY, or SOURCES for the repositories of Kubernetes.
 # Uses api/cluster-record.sh (cluster_record), cluster/check-upgrade.sh (removed_apis).
-# Uses containerd/containerd-version.sh (containerd_version), containerd/registry-client.sh (add_proxy_options, ask_registry).
+# Uses containerd/containerd-version.sh (containerd_version), containerd/registry-client.sh (ask_registry, proxy_for, proxy_login).
 # Uses containerd/registry-files.sh (CERTS_D), lib/lib.sh (WITHOUT_LOCK, die), lib/proxy.sh (use_proxy).
-# Uses os/debian-trial.sh (download_trial_lists, offered_packages, try_installation), os/debian-updates.sh (unfinished_updates).
-# Uses os/debian.sh (is_installed, missing_packages), os/packages.sh (present_containerd).
+# Uses os/debian-trial.sh (docker_entry_for, download_trial_lists, offered_packages, try_installation).
+# Uses os/debian-updates.sh (unfinished_updates), os/debian.sh (is_installed, missing_packages), os/packages.sh (present_containerd).
 : "${HOST_NAME:?}" "${QUESTION:?}" "${ITEMS?}" "${PROXY_EXCEPTIONS:?}"
 : "${APT_SOURCE:=}" "${APT_KEY:=}" "${SOURCES:=}" "${CONTAINERD_PACKAGE:=}"
 
-# The step does not take the host's lock, and writes no log.
 export WITHOUT_LOCK=yes
+SCRATCH=$(mktemp -d)
+trap 'rm -rf "$SCRATCH"' EXIT
 
 main() {
-  SCRATCH=$(mktemp -d)
-  trap 'rm -rf "$SCRATCH"' EXIT
   [[ $QUESTION == apis ]] || use_proxy
   # shellcheck disable=SC2086 # a list of names
   case $QUESTION in
     host) describe_installed && try_packages ;;
-    packages) download_trial_lists "$SCRATCH" "$APT_SOURCE$SOURCES" && offered_packages $ITEMS ;;
+    packages) download_lists && offered_packages "$SCRATCH" $ITEMS ;;
     http) for_each_item answer_of ;;
     images) for_each_item found_by_containerd ;;
     apis) used_apis ;;
   esac
+}
+
+# download_lists [own]: downloads the package lists of the stack's sources. With `own`, or if the stack has none, the host's are added.
+download_lists() {
+  local entries=$APT_SOURCE$SOURCES own=${1:-}
+  [[ -n $entries ]] || own=own
+  download_trial_lists "$SCRATCH" "$entries"$'\n'"$(docker_entry_for "$CONTAINERD_PACKAGE")" "$APT_KEY" "$own"
 }
 
 describe_installed() {
@@ -49,19 +55,17 @@ describe_installed() {
 try_packages() {
   local runtime=''
   [[ -n $ITEMS ]] || return 0
-  # CONTAINERD_PACKAGE is the wanted package of containerd. `runtime` is the installed one, or the wanted one if none is installed.
-  [[ -z $CONTAINERD_PACKAGE ]] || runtime=$(present_containerd)
+  [[ -z $CONTAINERD_PACKAGE ]] || runtime=$(present_containerd "$CONTAINERD_PACKAGE")
   # shellcheck disable=SC2086 # lists of names
   if [[ -n $(unfinished_updates) ]]; then
     echo "unchecked an installation is unfinished there"
   elif [[ -z $APT_SOURCE && -n $SOURCES ]] && ! is_installed ca-certificates; then
     echo "unchecked the run first installs ca-certificates there"
   elif [[ -n $APT_SOURCE || -n $(missing_packages $ITEMS $CONTAINERD_PACKAGE) ]]; then
-    # This downloads the package lists into SCRATCH. The last argument adds the sources that the host's apt has already.
-    download_trial_lists "$SCRATCH" "$APT_SOURCE$SOURCES" own
-    # The first argument matches the packages that apt may remove. Only a switch to another package of containerd may remove any.
-    try_installation '' $ITEMS $runtime
-    [[ $runtime == "$CONTAINERD_PACKAGE" ]] || try_installation 'containerd(\.io)?|runc' "$CONTAINERD_PACKAGE"
+    download_lists own
+    # Only a switch to another package of containerd may remove any package.
+    try_installation "$SCRATCH" '' $ITEMS $runtime
+    [[ $runtime == "$CONTAINERD_PACKAGE" ]] || try_installation "$SCRATCH" 'containerd(\.io)?|runc' "$CONTAINERD_PACKAGE"
   fi
 }
 
@@ -81,23 +85,22 @@ for_each_item() {
 # answer_of NUMBER URL CA AUTHORIZATION: requests a registry's manifest or token, or the first byte of a package or an archive. It prints
 # NUMBER and the response in Base64. curl is only the last resort, because a new host may lack it.
 answer_of() {
-  # ANSWER gets the response or the error, also from ask_registry. Its initial text stays if an https URL cannot be tried at all.
-  local number=$1 url=$2 ca='' authorization='' header ANSWER="openssl is not installed"
+  local number=$1 url=$2 ca='' authorization='' header answer="openssl is not installed"
   [[ $3 == - ]] || ca=$(base64 -d <<<"$3")
   [[ $4 == - ]] || authorization=$(base64 -d <<<"$4")
   header="Accept: $(printf 'application/vnd.%s+json, ' oci.image.{index,manifest}.v1 docker.distribution.manifest{.list,}.v2)*/*"
   [[ ${url%%\?*} != *.@(deb|tar.gz) ]] || header="Range: bytes=0-0"
   if [[ $url == http://* ]]; then
-    ANSWER=$(ask_without_tls "$url" "$header" 2>&1 | head -c 262144 | tr -d '\0\r' || true)
+    answer=$(ask_without_tls "$url" "$header" 2>&1 | head -c 262144 | tr -d '\0\r' || true)
   elif command -v openssl >/dev/null; then
-    ask_registry "$url" "$ca" "$authorization" "$header"
+    answer=$(ask_registry "$url" "$ca" "$authorization" "$header")
   fi
   # If there is a proxy and no HTTP response has come, the proxy may be of a kind that only curl can use. No login is sent without TLS.
-  if [[ -n ${https_proxy:-}${http_proxy:-} && $'\n'$ANSWER != *$'\nHTTP/1.'* ]]; then
+  if [[ -n ${https_proxy:-}${http_proxy:-} && $'\n'$answer != *$'\nHTTP/1.'* ]]; then
     [[ $url == https://* ]] || authorization=''
-    ANSWER=$(ask_with_curl "$url" "$ca" "$header" ${authorization:+"Authorization: $authorization"} 2>&1 | head -c 262144 | tr -d '\0\r' || true)
+    answer=$(ask_with_curl "$url" "$ca" "$header" ${authorization:+"Authorization: $authorization"} 2>&1 | head -c 262144 | tr -d '\0\r' || true)
   fi
-  printf '%s %s\n' "$number" "$(printf %s "$ANSWER" | base64 -w 0)"
+  printf '%s %s\n' "$number" "$(printf %s "$answer" | base64 -w 0)"
 }
 
 # ask_with_curl URL CA HEADER...: prints the answer. Unlike openssl, curl can use a proxy with TLS or SOCKS.
@@ -112,17 +115,15 @@ ask_with_curl() {
 
 # ask_without_tls URL HEADER: prints the response to a plain HTTP request. It uses bash's /dev/tcp, because a new host may have no curl.
 ask_without_tls() {
-  local server=${1#http://} target address options=() headers=("$2")
+  local server=${1#http://} target address proxy login headers=("$2")
   server=${server%%/*}
   target=${1#"http://$server"} address=$server
   [[ $address == *:* ]] || address+=:80
-  # add_proxy_options fills `options` with openssl's arguments, from which the proxy is read here: nothing without a proxy, else
-  # `-proxy ADDRESS`. For a proxy with a login, it adds `-proxy_user USER …`, and sets PROXY_PASSWORD.
-  # That function only reads https_proxy, so for this plain HTTP request it gets the value of http_proxy under that name.
-  https_proxy=${http_proxy:-} add_proxy_options "${address%:*}" "${address##*:}"
-  local proxy=${options[1]:-} proxy_user=${options[3]:-}
-  if [[ -n $proxy ]]; then target=$1 address=$proxy; fi
-  if ((${#options[@]} > 2)); then headers+=("Proxy-Authorization: Basic $(printf %s "$proxy_user:$PROXY_PASSWORD" | base64 -w 0)"); fi
+  proxy=$(proxy_for "${address%:*}" "${address##*:}" "${http_proxy:-}")
+  if [[ -n $proxy ]]; then
+    target=$1 address=$proxy login=$(proxy_login "$http_proxy")
+    [[ -z $login ]] || headers+=("Proxy-Authorization: Basic $(printf %s "$login" | base64 -w 0)")
+  fi
   # shellcheck disable=SC2016 # the inner shell expands it
   printf '%s\r\n' "GET $target HTTP/1.1" "Host: $server" "User-Agent: kubeadm-ha" "Connection: close" "${headers[@]}" "" |
     timeout 15 bash -c 'exec 3<>"/dev/tcp/$1" && cat >&3 && exec cat <&3' - "${address/://}"

@@ -2,13 +2,13 @@
 # cluster, only acts if the host's marker names this cluster, name and role, and also succeeds on a clean or a half-prepared host.
 # Uses control-plane/teardown-control-plane.sh (clean_control_plane), etcd/teardown-etcd.sh (clean_etcd).
 # Uses host/firewall.sh (remove_firewall), host/hosts-file.sh (write_hosts_entries), host/monitoring.sh (remove_monitoring).
-# Uses host/networkd.sh (remove_networkd_files), host/teardown-folders.sh (FOLDERS, empty, has_mounts_below, remove_folders, unmount_below).
-# Uses host/teardown-limits.sh (LEFTOVERS, report_leftovers, unreported_leftovers, within), lib/commands.sh (attempt).
-# Uses lib/flush.sh (flush_to_disk), lib/lib.sh (LIBRARY, LOG, LOG_DIRECTORY, MARKER, SCRIPTS, STATE, at_end, note, owner).
-# Uses lib/lock.sh (take_over_lock), lib/schedule.sh (unschedule), load-balancer/teardown-load-balancer.sh (clean_load_balancer).
-# Uses node/teardown-node.sh (clean_node), os/debian-repositories.sh (remove_repository_keys).
-# Uses os/debian-updates.sh (allow_automatic_updates), os/debian.sh (is_installed, remove_packages), os/packages.sh (installed_by_us).
-# Uses roster/standing-down.sh (unwatch_roster).
+# Uses host/networkd.sh (remove_networkd_files), host/teardown-folders.sh (empty, has_mounts_below, unmount_below).
+# Uses host/teardown-limits.sh (add_leftover, note_leftovers, remove_at_end, remove_folders, report_leftovers, unreported_leftovers).
+# Uses host/teardown-limits.sh (within), lib/commands.sh (attempt), lib/flush.sh (flush_to_disk).
+# Uses lib/lib.sh (LIBRARY, LOG, LOG_DIRECTORY, MARKER, SCRIPTS, STATE, at_end, note, owner), lib/lock.sh (take_over_lock).
+# Uses lib/schedule.sh (unschedule), load-balancer/teardown-load-balancer.sh (clean_load_balancer), node/teardown-node.sh (clean_node).
+# Uses os/debian-repositories.sh (remove_repository_keys), os/debian-updates.sh (allow_automatic_updates).
+# Uses os/debian.sh (is_installed, remove_packages), os/packages.sh (installed_by_us), roster/standing-down.sh (unwatch_roster).
 : "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${LOGIN_USER:?}"
 
 # A step that still runs here would undo the teardown.
@@ -21,8 +21,6 @@ main() {
   within 60 '' flush_to_disk
 }
 
-# tear_down: erases the host. `within SECONDS WHAT COMMAND...` (teardown-limits.sh) gives the command up if it hangs, and then adds the
-# description WHAT to the array LEFTOVERS. STATE is /var/lib/kubeadm-ha, which has the file MARKER.
 tear_down() {
   if [[ ! -f $MARKER ]]; then
     note "nothing of ours here"
@@ -30,7 +28,6 @@ tear_down() {
     [[ -n $(find "$STATE" -type f ! -name 'marker.*' 2>>"$LOG" || true) ]] || remove_our_folders
     return
   fi
-  # `owner` prints the cluster id, the host's name and the role from the marker.
   if [[ $(owner) != "$CLUSTER_ID $HOST_NAME $ROLE" ]]; then
     note "this machine now belongs to $(owner): left as it is"
     return
@@ -50,7 +47,7 @@ tear_down() {
   # If something could not be removed, the packages stay too. A package's removal script would wait for a service that does not stop, and
   # the next teardown needs the programs. Leftovers that an earlier teardown has reported since the last boot no longer count.
   if [[ -n $(unreported_leftovers) ]]; then
-    LEFTOVERS+=("the packages")
+    add_leftover "the packages"
   else
     within 600 "the packages" remove_packages
     within 60 "the user of Prometheus" clean_prometheus
@@ -59,14 +56,14 @@ tear_down() {
   # This fails the step if there are leftovers that no earlier teardown has reported. A repeated teardown thus gets past this point.
   report_leftovers
   remove_repository_keys
-  if ((${#LEFTOVERS[@]} == 0)); then note "clean"; else note "ended, and has left: $(printf '%s; ' "${LEFTOVERS[@]}")"; fi
+  note_leftovers
   # The marker and the scripts go last, so that a teardown that is interrupted before can run again.
   has_mounts_below "$STATE/" || find "$STATE" -mindepth 1 ! -path "$MARKER" -delete
   within 60 '' flush_to_disk
   remove_our_folders
 }
 
-# clean_role: removes what is special to the host's role. The functions are in the files teardown-*.sh of their subjects.
+# clean_role: removes what is special to the host's role.
 clean_role() {
   case $ROLE in
     load-balancer) within 60 "the load balancer" clean_load_balancer ;;
@@ -106,6 +103,5 @@ clean_prometheus() {
   # If any package of Prometheus is still installed, it needs the user.
   if is_installed 'prometheus*'; then return; fi
   attempt userdel prometheus
-  # remove_folders later removes the directories in FOLDERS that are empty.
-  FOLDERS+=(/var/{lib,log}/prometheus)
+  remove_at_end /var/{lib,log}/prometheus
 }

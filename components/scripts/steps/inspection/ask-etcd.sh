@@ -1,14 +1,13 @@
-# shellcheck disable=SC2154 # find_etcd_service sets ETCD_PROCESS
 # Asks the user's etcd for its members, with the user's etcdctl, for `kubeadm-ha adopt` (cli/commands/adopt/etcd/members.ts). Prints nothing
-# on a host without etcdctl. `part NAME COMMAND...` prints each answer under its name.
-# Uses inspection/etcd-service.sh (find_etcd_service), inspection/sections.sh (part).
+# on a host without etcdctl.
+# Uses inspection/etcd-service.sh (etcd_process), inspection/sections.sh (part).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CA_FILE:?}" "${CERTIFICATE_FILE:?}" "${KEY_FILE:?}"
 
 main() {
-  local members peer
+  local process members peer
   # etcdctl refuses a flag if the matching environment variable, such as ETCDCTL_CACERT, is set too.
   unset "${!ETCDCTL_@}"
-  if find_etcd_service; then PATH+=:$(dirname "$(readlink "$ETCD_PROCESS/exe")"); fi
+  if process=$(etcd_process); then PATH+=:$(dirname "$(readlink "$process/exe")"); fi
   command -v etcdctl >/dev/null || return 0
   part authentication ask "$ADDRESS" auth status
   members=$(ask "$ADDRESS" member list)

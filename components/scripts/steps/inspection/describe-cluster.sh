@@ -11,7 +11,6 @@ main() {
     printf '%s: its API server does not answer: %s\n' "$HOST_NAME" "${said##*$'\n'}" >&2
     return 1
   fi
-  # `section NAME COMMAND...` prints the output of these lines of shell as one file of the archive.
   section version.json "$get --raw /version"
   section nodes.txt "$get nodes -o wide --show-labels"
   section nodes.json "$get nodes -o json | jq '[.items[] | {name: .metadata.name, spec, status: (.status | del(.images))}]'"

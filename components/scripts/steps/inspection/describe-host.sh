@@ -3,7 +3,6 @@
 # - PARTS says what the host runs: any of load-balancer, node, control-plane and etcd, separated by spaces.
 # - LOGS has a line for each log: `NAME journal OPTION...` with options of journalctl, or `NAME files PATTERN...` with patterns of paths.
 # - LAST_LINES is the number of lines that are read from the end of each log.
-# `section NAME COMMAND...` runs each COMMAND in a new bash, and prints their output as the archive's file NAME.
 # Uses inspection/log-files.sh (log_lines), inspection/sections.sh (STATE_FOLDER, section).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${LOGS:?}" "${LAST_LINES:?}"
 
@@ -33,7 +32,7 @@ describe_machine() {
 
 describe_logs() {
   local name kind what file journal="journalctl --no-pager --no-hostname --output=short-iso --lines=$LAST_LINES"
-  # log_lines (log-files.sh) prints the last lines of the files that match a pattern. It is exported for the bash that `section` starts.
+  # log_lines is exported for the bash that `section` starts.
   # It expands the pattern itself, so `set -f` keeps the `for` loop below from doing that first.
   export -f log_lines
   while read -r name kind what; do

@@ -1,20 +1,19 @@
-# shellcheck disable=SC2154 # find_etcd_service sets ETCD_PROCESS and ETCD_PROCESS_UNIT
 # Describes the etcd that runs as a systemd service on this host, for `kubeadm-ha adopt` (cli/commands/adopt/etcd/service.ts), which plans
 # to replace that service with ours. The step prints nothing if there is no such service.
-# find_etcd_service sets ETCD_PROCESS to etcd's directory in /proc, and ETCD_PROCESS_UNIT to the name of its unit.
-# Uses inspection/etcd-service.sh (etcd_configuration_file, etcd_data_folder, etcd_variables, find_etcd_service).
+# Uses inspection/etcd-service.sh (etcd_configuration_file, etcd_data_folder, etcd_process, etcd_variables, unit_of_process).
 # Uses inspection/sections.sh (part), os/debian.sh (is_supported_system, supported_systems).
 : "${HOST_NAME:?}"
 
 main() {
-  find_etcd_service || return 0
-  # `part NAME COMMAND...` prints a heading NAME, and then the command's output.
-  part unit echo "$ETCD_PROCESS_UNIT"
-  part definition systemctl cat "$ETCD_PROCESS_UNIT"
-  part arguments tr '\0' '\n' <"$ETCD_PROCESS/cmdline"
-  part variables etcd_variables
-  part configuration etcd_configuration_file
-  part folder readlink "$ETCD_PROCESS/cwd"
+  local process unit
+  process=$(etcd_process) || return 0
+  unit=$(unit_of_process "$process")
+  part unit echo "$unit"
+  part definition systemctl cat "$unit"
+  part arguments tr '\0' '\n' <"$process/cmdline"
+  part variables etcd_variables "$process"
+  part configuration etcd_configuration_file "$process"
+  part folder readlink "$process/cwd"
   part data etcd_data_folder
   part addresses hostname -I
   part hindrances list_hindrances

@@ -6,12 +6,11 @@
 : "${HOST_NAME:?}"
 
 main() {
-  # `part NAME COMMAND...` prints each output under its name.
   part facts facts
   part kubelet-command command_of kubelet
   part containerd-command command_of containerd
   # containerd's effective settings are printed three times: with the host's file, with no settings, and with only the drop-ins. That lets
-  # `adopt` tell where a setting comes from. config_version prints the format of config.toml that the installed containerd needs.
+  # `adopt` tell where a setting comes from.
   part containerd-now containerd_dump /etc/containerd/config.toml
   part containerd-defaults containerd_dump /dev/stdin <<<'version = 2'
   part containerd-drop-ins containerd_dump /dev/stdin <<<"version = $(config_version)
@@ -46,7 +45,6 @@ facts() {
   for file in /var/lib/kubelet/config.json /.docker/config.json; do
     [[ ! -f $file ]] || grep -q 'Written by kubeadm-ha' "$file" || echo "logins $file"
   done
-  # RENEWAL_TIMER is the timer with which kubespray renews certificates.
   if has_renewal_timer; then echo "timer $RENEWAL_TIMER"; fi
   echo "kill-mode $(property containerd KillMode)"
   awk 'NR > 1 { print "swap", $1 }' /proc/swaps
@@ -56,13 +54,19 @@ facts() {
   [[ ! -e $file || $file -ef /etc/resolv.conf ]] || echo "resolver systemd"
   if grep -qiE '^(export +)?https?_proxy=.' /etc/environment; then echo "proxy host"; fi
   if grep -qziE '^https?_proxy=.' "/proc/$(property containerd MainPID)/environ"; then echo "proxy containerd"; fi
-  # The cgroup driver is read from the running containers, because config.toml may say systemd although nobody has restarted containerd.
+  cgroup_drivers
+  # `edited` means that config.toml has changed since containerd started, so containerd may run with other settings.
+  if (($(stat -c %Y /etc/containerd/config.toml || echo 0) > $(start_of containerd))); then echo "edited containerd"; fi
+}
+
+# cgroup_drivers: asks the running containers, because config.toml may say systemd although nobody has restarted containerd.
+# Exception for cgroup_drivers: a node of another installer may have no jq.
+cgroup_drivers() {
+  local file
   for file in /run/containerd/io.containerd.runtime.v2.task/k8s.io/*/options.json; do
     [[ -f $file ]] || continue
     if grep -q '"systemd_cgroup": *true' "$file"; then echo "driver systemd"; else echo "driver cgroupfs"; fi
   done | sort -u
-  # `edited` means that config.toml has changed since containerd started, so containerd may run with other settings.
-  if (($(stat -c %Y /etc/containerd/config.toml || echo 0) > $(start_of containerd))); then echo "edited containerd"; fi
 }
 
 # start_of SERVICE: prints when the service has started, in seconds since 1970, or the present time if that is not known.

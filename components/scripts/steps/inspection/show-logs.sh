@@ -45,7 +45,6 @@ follow_logs() {
     for file in $(existing_logs); do
       [[ -z ${followed[$file]:-} ]] || continue
       followed[$file]=yes
-      # WITHOUT_STREAM (inspection/log-files.sh) removes the `stdout F` or the like that containerd puts before a container's line.
       tail -n "$from" -F -- "$file" </dev/null 2>/dev/null > >(sed -uE "$WITHOUT_STREAM") &
       readers+=($!)
     done

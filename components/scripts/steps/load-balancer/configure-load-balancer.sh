@@ -25,23 +25,22 @@ OFFER_UDP_PORT=8405
 declare -A CONFIGS=([haproxy]=/etc/haproxy/haproxy.cfg [nginx]=/etc/nginx/nginx.conf)
 
 main() {
-  read -r _ INTERFACE _ < <(ip -4 -oneline address show to "$ADDRESS")
+  local interface endpoint_changes=no
+  read -r _ interface _ < <(ip -4 -oneline address show to "$ADDRESS")
   # The endpoint changes if our keepalived is configured, but has another virtual IP, or if nothing listens on PORT here yet. The host that
   # holds the virtual IP may get that change later than this host, so configure_virtual_ip must then not wait for the new endpoint.
-  ENDPOINT_CHANGES=no
-  if is_ours "$KEEPALIVED" && ! { virtual_ip_is_configured && tcp_open 127.0.0.1 "$PORT"; }; then ENDPOINT_CHANGES=yes; fi
+  if is_ours "$KEEPALIVED" && ! { virtual_ip_is_configured && tcp_open 127.0.0.1 "$PORT"; }; then endpoint_changes=yes; fi
   # Only a host that has joined the cluster as a node has this file.
   if [[ -f $STATE/joined ]]; then refuse_other_load_balancer; fi
-  # `owner` prints the host's marker, which ends with its role. On a control plane node, the file OWN_LOAD_BALANCER tells a later run that
-  # the load balancer is ours, and may be removed.
+  # On a control plane node, this file tells a later run that the load balancer is ours, and may be removed.
   [[ $(owner) != *" control-plane" ]] || write_if_changed "$OWN_LOAD_BALANCER" 0600 "$KIND"
   [[ -z $FORWARDED_PORTS ]] || refuse_taken_ports
   refuse_running_predecessors "$VRRP_HOSTS" "$PORT"
   configure_balancer
   if [[ -n $GUARD_PROGRAM ]]; then install_guard api "$GUARD_PROGRAM"; else remove_guard api; fi
   if [[ -n $NODE_GUARD_PROGRAM ]]; then install_guard nodes "$NODE_GUARD_PROGRAM"; else remove_guard nodes; fi
-  if [[ -n $VIRTUAL_IP ]] && ! virtual_ip_is_configured; then refuse_taken_address; fi
-  if [[ -n $VIRTUAL_IP ]]; then configure_virtual_ip; else remove_virtual_ip; fi
+  if [[ -n $VIRTUAL_IP ]] && ! virtual_ip_is_configured; then refuse_taken_address "$interface"; fi
+  if [[ -n $VIRTUAL_IP ]]; then configure_virtual_ip "$interface" "$endpoint_changes"; else remove_virtual_ip; fi
 }
 
 # virtual_ip_is_configured: succeeds if keepalived's configuration has this virtual IP, whichever host holds the address now.
@@ -51,7 +50,6 @@ virtual_ip_is_configured() {
 
 # refuse_other_load_balancer: ends the step if an adopted control plane node runs the user's own load balancer, on which the previous
 # endpoint depends. The preflight would miss that, because it does not check the ports of a node that has joined.
-# `is_ours FILE` succeeds if kubeadm-ha has written the file.
 refuse_other_load_balancer() {
   local fix="put the new load balancer on dedicated hosts, or remove yours from this host first; this host's load balancer was not changed"
   if ! is_ours "${CONFIGS[$KIND]}" && systemctl is-active -q "$KIND"; then die "this host runs a $KIND that is not kubeadm-ha's" "$fix"; fi
@@ -185,15 +183,14 @@ enable() {
   add_service_to_baseline "$1"
 }
 
-# refuse_taken_address: ends the step unless a new virtual IP is free, or is held by another load balancer of this cluster.
+# refuse_taken_address INTERFACE: ends the step unless a new virtual IP is free, or is held by another load balancer of this cluster.
 refuse_taken_address() {
   local holder peer
-  # mac_address_of prints the MAC address of the machine that answers for an IP address, or nothing if none does.
-  holder=$(mac_address_of "$VIRTUAL_IP") ||
+  holder=$(mac_address_of "$VIRTUAL_IP" "$1") ||
     cannot_check "whether loadBalancer.virtualIp $VIRTUAL_IP is free" "make \`ip neighbour\` work on this host"
   [[ -n $holder ]] || return 0
   while read -r peer; do
-    if [[ $(mac_address_of "$peer") == "$holder" ]]; then return 0; fi
+    if [[ $(mac_address_of "$peer" "$1") == "$holder" ]]; then return 0; fi
   done < <(vrrp_peers)
   die "loadBalancer.virtualIp $VIRTUAL_IP is in use: a machine with the MAC address $holder answers" \
     "choose a free address; or, if that is a load balancer that this run removes, put its entry back, and remove it in a later run"
@@ -217,9 +214,9 @@ configured_peers() {
   awk '/unicast_peer/, /}/ { if ($1 == "#") name = $2; else if ($1 ~ /^[0-9]/) print name, $1 }' "$KEEPALIVED"
 }
 
-# configure_virtual_ip: tests and installs keepalived's configuration, and waits until the virtual IP answers.
+# configure_virtual_ip INTERFACE ENDPOINT-CHANGES: tests and installs keepalived's configuration, and waits until the virtual IP answers.
 configure_virtual_ip() {
-  local config=${KEEPALIVED_CONFIG//@INTERFACE@/$INTERFACE}
+  local config=${KEEPALIVED_CONFIG//@INTERFACE@/$1} endpoint_changes=$2
   restrict_vrrp
   write_if_changed "$KEEPALIVED.new" 0644 "$config"
   check_keepalived "$KEEPALIVED.new"
@@ -242,7 +239,7 @@ configure_virtual_ip() {
     start_keepalived || note "the one with the virtual IP does not know this load balancer yet"
   fi
   # A changed endpoint may not answer yet (see main). The later steps test the virtual IP in any case.
-  [[ $ENDPOINT_CHANGES == no ]] || return 0
+  [[ $endpoint_changes == no ]] || return 0
   wait_until 20 "the virtual IP" tcp_open "$VIRTUAL_IP" "$PORT" ||
     die "nobody answers at the virtual IP $VIRTUAL_IP, port $PORT" \
       "journalctl -u keepalived on the load balancers; check that they reach one another by IP protocol 112 (VRRP)"

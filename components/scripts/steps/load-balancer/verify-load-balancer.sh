@@ -1,10 +1,10 @@
 # The smoke test of a load balancer, at the end of a run or a maintenance. It checks that the load balancer reaches every API server, and
 # that the virtual IP leads to an API server. A "silent" server, from which not even a refusal comes back, counts as a host that is down,
-# and only causes a warning. `ready ADDRESS PORT` succeeds if an API server answers there that it is ready.
+# and only causes a warning.
 # SERVERS has a line `NAME ADDRESS` for each API server, and BACKEND is the name of their backend in HAProxy. VIRTUAL_IP may be empty.
 # Only virtual-ip.sh reads VRRP_HOSTS, the load balancers that share the virtual IP, and TAKEOVER_SECONDS, keepalived's time to fail over.
 # Uses host/first-format.sh (remove_former_check), lib/commands.sh (RUN_AGAIN, cannot_check), lib/lib.sh (LOG, die, warn).
-# Uses lib/ports.sh (is_silent), lib/wait.sh (wait_until), load-balancer/backends.sh (ready, server_states).
+# Uses lib/ports.sh (is_silent), lib/wait.sh (wait_for_output, wait_until), load-balancer/backends.sh (ready, server_states).
 # Uses load-balancer/virtual-ip.sh (claims_virtual_ip, mac_address_of, start_keepalived, vrrp_peers).
 : "${HOST_NAME:?}" "${KIND:?}" "${PORT:?}" "${BACKEND:?}" "${SERVERS:?}" "${VIRTUAL_IP?}"
 : "${VRRP_HOSTS?}" "${TAKEOVER_SECONDS?}"
@@ -30,8 +30,8 @@ $(each_ready | sed 's/^/    /')" "check the routes and firewalls between them, a
 }
 
 verify_virtual_ip() {
+  local rival
   # An earlier step leaves keepalived stopped if the other load balancers do not know this host yet. By now they all know it.
-  # start_keepalived fails if this host then takes the virtual IP from another load balancer.
   systemctl is-active -q keepalived || start_keepalived ||
     die "this load balancer also took the virtual IP $VIRTUAL_IP: it does not receive VRRP packets from the one that has it" \
       "allow IP protocol 112 between the load balancers, then $RUN_AGAIN"
@@ -39,32 +39,28 @@ verify_virtual_ip() {
     die "no API server answers at the virtual IP $VIRTUAL_IP: $(ready "$VIRTUAL_IP" "$PORT" 2>&1)" \
       "journalctl -u keepalived on the load balancers"
   # While the virtual IP moves, two load balancers have it for a moment.
-  wait_until 20 "a single holder of the virtual IP" holds_alone && return
-  # Without a RIVAL, the check itself has failed. cannot_check ends the step.
-  [[ -n $RIVAL ]] || cannot_check "whether another load balancer has the virtual IP $VIRTUAL_IP, too: $(tail -n 1 "$LOG" | cut -c 1-300)" \
+  rival=$(wait_for_output 20 "a single holder of the virtual IP" holds_alone) && return
+  # Without a rival, the check itself has failed.
+  [[ -n $rival ]] || cannot_check "whether another load balancer has the virtual IP $VIRTUAL_IP, too: $(tail -n 1 "$LOG" | cut -c 1-300)" \
     "make \`ip neighbour\` work on this host"
-  die "both this load balancer and $RIVAL have the virtual IP $VIRTUAL_IP: they do not receive each other's VRRP packets" \
+  die "both this load balancer and $rival have the virtual IP $VIRTUAL_IP: they do not receive each other's VRRP packets" \
     "allow IP protocol 112 between the load balancers, then $RUN_AGAIN"
 }
 
-# holds_alone: succeeds unless both this host and a peer have the virtual IP. In that case it fails, and sets RIVAL to the peer.
-# If it cannot tell, it fails with an empty RIVAL.
+# holds_alone: fails if both this host and a peer have the virtual IP, and prints that peer. If it cannot tell, it fails without output.
 holds_alone() {
-  local own peer link claims
-  RIVAL=''
+  local own interface peer mac claims
   own=$(ip -4 -oneline address show to "$VIRTUAL_IP") || return 1
   # A host without the virtual IP has no rival. Otherwise, the second word of ip's line is the interface that has the address.
   [[ -n $own ]] || return 0
-  # shellcheck disable=SC2034 # for virtual-ip.sh
-  read -r _ INTERFACE _ <<<"$own"
+  read -r _ interface _ <<<"$own"
   for peer in $(vrrp_peers); do
-    # `link` is the peer's MAC address. claims_virtual_ip asks that MAC address by ARP whether it has the virtual IP.
-    link=$(mac_address_of "$peer") || return 1
+    mac=$(mac_address_of "$peer" "$interface") || return 1
     # A peer that is down has no MAC address.
-    [[ -n $link ]] || continue
-    claims=$(claims_virtual_ip "$link") || return 1
+    [[ -n $mac ]] || continue
+    claims=$(claims_virtual_ip "$mac" "$interface") || return 1
     [[ $claims == yes ]] || continue
-    RIVAL=$peer
+    echo "$peer"
     return 1
   done
 }

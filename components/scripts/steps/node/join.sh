@@ -1,6 +1,5 @@
 # Runs `kubeadm join` on a worker or a control plane node, unless the host is a member of the cluster already, and prints the Node's UID.
 # With ONLY_RETURN, the step only brings a control plane node back after a restore. ROLLBACK_FROM is set during a rollback of Kubernetes.
-# Two tests recur: `is_set_up` succeeds if kubeadm has configured the kubelet, and `joined_before` if a join to this cluster has completed.
 # Uses api/kube.sh (ADMIN_CONF, UNREADY, api_answers, kube, retry_api), api/nodes.sh (delete_node).
 # Uses control-plane/control-plane-baseline.sh (add_control_plane_to_baseline), control-plane/control-plane-keys.sh (install_pki).
 # Uses control-plane/join-control-plane.sh (HAIRPIN_ADVICE, clear_learners, is_complete_control_plane, mark_control_plane).
@@ -9,7 +8,7 @@
 # Uses control-plane/user-pods.sh (end_all_user_pods, install_user_pods), host/membership.sh (is_set_up, joined_before).
 # Uses lib/baseline.sh (begin_baseline, save_baseline), lib/commands.sh (repair_advice, run_logged), lib/files.sh (write_if_changed).
 # Uses lib/flush.sh (mark_done), lib/lib.sh (LOG, STATE, as_number, die, note), lib/paths.sh (COMPLETE_DATA, JOINED_FILE, JOIN_CONF).
-# Uses lib/wait.sh (wait_until), network/pod-range.sh (follow_pod_range), node/key-files.sh (kubelet_certificate_expired).
+# Uses lib/wait.sh (wait_for_output, wait_until), network/pod-range.sh (follow_pod_range), node/key-files.sh (kubelet_certificate_expired).
 # Uses node/kubelet.sh (KUBELET_PACKAGES), node/node-baseline.sh (add_kubelet_to_baseline), node/patches.sh (write_patches).
 # Uses node/rejoin.sh (rejoin_worker, replace_kubelet_in_place, use_join_credential), node/reset.sh (reset_kubeadm).
 # Uses os/debian.sh (has_downloads).
@@ -18,6 +17,7 @@
 : "${CLIENT_ENVIRONMENT:=}" "${JOIN_KUBECONFIG:=}"
 
 main() {
+  local uid
   if [[ -n $ONLY_RETURN ]]; then
     return_after_restore
     if is_set_up && joined_before; then install_user_pods; fi
@@ -44,13 +44,13 @@ main() {
   # This marker says that etcd's data on this host belong to a member that has joined.
   [[ $ETCD_TOPOLOGY != stacked || $ROLE == worker ]] || : >"$COMPLETE_DATA"
   mark_done "$JOINED_FILE" "$CLUSTER_ID"
-  # JOIN_CONF is the kubeconfig for `kubeadm join`, which a member must not keep.
+  # A member must not keep the kubeconfig for `kubeadm join`.
   rm -f "$JOIN_CONF"
   [[ $ROLE == worker ]] || start_user_pods
   [[ -z $KUBECONFIG_USER ]] || login_user_kubeconfig
-  wait_until 90 "the kubelet to register its Node" read_node_uid ||
+  uid=$(wait_for_output 90 "the kubelet to register its Node" own_node_uid) ||
     die "the kubelet does not register its Node" "journalctl -u kubelet"
-  printf %s "$NODE_UID"
+  printf %s "$uid"
 }
 
 # rejoin_with_wanted_kubelet: handles a worker whose Node is missing from the snapshot that a rollback has restored. The worker gets the
@@ -66,10 +66,6 @@ rejoin_with_wanted_kubelet() {
   replace_kubelet_in_place rejoin_worker "$KUBEADM_CONFIG"
   # If the Node does not appear, main goes on to a normal join, which resets the host.
   wait_until 90 "the kubelet to register its Node" own_node_uid || true
-}
-
-read_node_uid() {
-  NODE_UID=$(own_node_uid)
 }
 
 # save_baseline_after_join: records the files that kubeadm has just written, for `kubeadm-ha drift`. They go into the baseline of the step
@@ -171,7 +167,6 @@ join_cluster() {
   note "kubeadm join"
   if said=$(kubeadm_join 2>&1); then
     note "kubeadm join has ended"
-  # UNREADY matches the errors of an API server that is starting or stopping (node.sh).
   elif ((SECONDS - $(as_number "$1") < 60)) && [[ $said =~ $UNREADY|refused|'"Ready" already exists' ]]; then
     sleep 1
     join_cluster "$1"

@@ -8,13 +8,11 @@
 : "${PROFILE:=}" "${PATCHES:=}" "${KEYS_STAGE:=}" "${NEW_TOKENS:=}" "${CLUSTER_VERSION:=}" "${SERVED_PORTS:=}"
 : "${CLIENT_ENVIRONMENT:=}"
 
-# If the step fails, `die` calls this function, which uncordons the node unless its change is half done.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=uncordon_unless_half_changed
 
 main() {
   undo_kubelet_edits
-  # This hardens the node's files, or undoes that, as PROFILE says.
   apply_or_undo_hardening
   start_node
   require_own_node
