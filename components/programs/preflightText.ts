@@ -21,7 +21,9 @@ const guardedCall = /^ +\[\[ (?:-z \$(\w+)|\$(\w+) == (\w+)) \]\] \|\| \w+(?: (?
  * @param parameters all parameters that the preflight gets. A call stays if its parameter is a Pulumi output, whose value is not known yet.
  */
 export function preflightText(parameters: Readonly<Record<string, unknown>>): string {
-  const scripts = withImports(["lib"], "preflight").map((name) =>
+  // A preflight records no baseline, although run_step names the functions for that.
+  const names = withImports(["lib"], "preflight").filter((name) => name !== "baseline");
+  const scripts = names.map((name) =>
     name === "adoptee" && parameters["ADOPT"] === undefined
       ? withoutAdoption
       : withoutComments(scriptText(name)),

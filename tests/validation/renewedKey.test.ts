@@ -137,7 +137,9 @@ describe.each([
   (_, __, system, version, single, complaint) => {
     it("a host installs Kubernetes, and its own updates pass after a release", async () => {
       await bootHost(system);
-      expect(await packagesAfter(version, "install_kubernetes '' containerd '' ''")).toEqual(packagesOf(version));
+      expect(await packagesAfter(version, "install_kubernetes '' containerd '' ''")).toEqual(
+        packagesOf(version),
+      );
 
       const update = "rm -r /var/lib/apt/lists; apt-get update --error-on=any";
       const fresh = fs.readFileSync(path.join(folder, "root", keyring));
@@ -160,7 +162,10 @@ describe.each([
 
 it("a member of version 1.0.0 upgrades across the renewal, and keeps the CNI plugins that its kubelet drops", async () => {
   await bootHost(debian12);
-  await onHost("1.37.4", "PACKAGES=curl install_kubernetes '' containerd '' ''; echo c1 >$JOINED_FILE");
+  await onHost(
+    "1.37.4",
+    "PACKAGES=curl install_kubernetes '' containerd '' ''; echo c1 >$JOINED_FILE",
+  );
   write(`root${keyring}`, keyOf("expired"));
   const upgrade =
     "install_kubernetes '' containerd '' ''; install_downloads $KUBELET_PACKAGES; apt-get -y autoremove >&2";

@@ -1,7 +1,5 @@
 # Removes our files from a host when `kubeadm-ha release` hands the cluster over to plain kubeadm, and keeps the files that the cluster
 # needs. The kept files stay where they are, because running services have some of these paths in their settings.
-# Our directories are $STATE (/var/lib/kubeadm-ha) with the certificates in $PKI, $LIBRARY (/usr/local/lib/kubeadm-ha) with the scripts in
-# $SCRIPTS, and $LOG_DIRECTORY (/var/log/kubeadm-ha).
 # Uses containerd/containerd-service.sh (CONTAINERD_UNIT), host/adoption.sh (BEFORE_ADOPTION), host/monitoring.sh (OWN_METRICS).
 # Uses lib/commands.sh (attempt, run_logged), lib/files.sh (write_if_changed).
 # Uses lib/lib.sh (LIBRARY, LOG, LOG_DIRECTORY, MARKER, PKI, SCRIPTS, STATE, as_number), lib/paths.sh (SYSCTLS), lib/schedule.sh (UNITS).
@@ -34,7 +32,7 @@ leave_host() {
   rmdir --ignore-fail-on-non-empty "$LOG_DIRECTORY"
 }
 
-# keep_inotify_limits: adds the inotify limits to our sysctl file ($SYSCTLS), because our script will no longer raise them at boot.
+# keep_inotify_limits: adds the inotify limits to our sysctl file, because our script will no longer raise them at boot.
 keep_inotify_limits() {
   local limit now text
   [[ -f $SYSCTLS ]] || return 0
@@ -49,7 +47,7 @@ keep_inotify_limits() {
   write_if_changed "$SYSCTLS" 0644 "$text"
 }
 
-# remove_our_node_units: removes the lines that call our scripts from our systemd drop-ins for the kubelet ($KUBELET_MOUNTS) and containerd.
+# remove_our_node_units: removes the lines that call our scripts from our systemd drop-ins for the kubelet and containerd.
 # The rest of the drop-ins stays, because it makes the services wait for their disks. It also removes the two units named $CNI_MODES, with
 # which `profile: hardened` keeps the modes of the pod network's files strict.
 remove_our_node_units() {

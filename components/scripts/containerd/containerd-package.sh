@@ -76,7 +76,8 @@ install_downloaded_containerd() {
 # undo_containerd_change WHY: installs the previous package again if a change is pending, or ends the step. WHY is the node's fault.
 undo_containerd_change() {
   if containerd_change_is_pending && ! install_downloaded_containerd former; then
-    die "the node does not work with the package $CONTAINERD_PACKAGE: $1"$'\n'"    and it cannot roll back to the previous package: $FAULT" \
+    die "the node does not work with the package $CONTAINERD_PACKAGE: $1
+    and it cannot roll back to the previous package: $FAULT" \
       "install the packages of $RUNTIME_DOWNLOADS/former on this host, then $RUN_AGAIN; the next nodes were not changed"
   fi
 }

@@ -66,7 +66,6 @@ has_network_root() {
 
 # write_networkd_file PATH TEXT: writes the file. If that is a change, it records that the running networkd is outdated.
 write_networkd_file() {
-  # write_file calls mark_networkd_outdated just before it replaces the file. It returns 1 if the text is the same, which is no error here.
   write_file "$1" 0644 mark_networkd_outdated <<<"# Written by kubeadm-ha.
 $2" || true
 }

@@ -1,7 +1,6 @@
 # The only list of the markers of unfinished work. A step creates such a file before it begins a change, and removes it when the change
 # works. `kubeadm-ha release` and the reset of a node read this list. Hosts keep these files across releases, so never rename one.
-# $STATE is /var/lib/kubeadm-ha. Its other files are in docs/develop/architecture.md#files-on-a-host. A test demands that each file is
-# listed here or there.
+# The other files in $STATE are in docs/develop/architecture.md#files-on-a-host. A test demands that each file is listed here or there.
 # Uses host/maintenance.sh (RUN_MAINTENANCE_AGAIN), lib/lib.sh (STATE).
 
 # Each line has these columns:

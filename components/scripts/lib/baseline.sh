@@ -37,8 +37,7 @@ drop_from_baseline() {
 
 # add_written_file_to_baseline PATH: adds a file that a step has written, unless the file only holds the steps' own bookkeeping.
 add_written_file_to_baseline() {
-  # STATE is kubeadm-ha's own directory. Most of its files are bookkeeping. The first branch has the exceptions: keys, and files that come
-  # from the stack file.
+  # Most files in STATE are bookkeeping. The first branch has the exceptions: keys, and files that come from the stack file.
   case $1 in
     "$PKI"/* | "$STATE"/files/* | "$STATE"/scheduled/* | "$STATE"/admin.conf | "$STATE"/*.env) ;;
     "$STATE"/* | /run/*) return 0 ;;

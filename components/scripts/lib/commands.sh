@@ -1,5 +1,5 @@
 # Runs commands with their output in the step's log (the file LOG), and turns their failures into messages for the user.
-# A message says what is wrong, and then gives a fix: what the user should do. `die WHAT FIX` prints both, and ends the step.
+# A message says what is wrong, and then gives a fix: what the user should do.
 # Uses lib/lib.sh (LOG, die, note).
 
 # Exception for RUN_AGAIN: most fixes end with these words, and a step that a command runs instead of Pulumi names that command here.

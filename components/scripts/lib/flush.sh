@@ -22,7 +22,6 @@ flush_to_disk() {
 
 # mark_done MARKER TEXT: writes a marker that says that work is done, unless the marker has this text already.
 mark_done() {
-  # write_file calls flush_to_disk just before it replaces the marker, and fails if the text is unchanged.
   write_file "$1" 0600 flush_to_disk <<<"$2" || true
 }
 

@@ -19,7 +19,6 @@ apply_or_undo_hardening() {
 harden_files() {
   local file
   run_logged touch "$HARDENED_FILES"
-  # unit_files_of prints the systemd files of these two packages. override_mode sets a mode that survives upgrades of the package.
   for file in $(unit_files_of kubeadm kubelet); do
     if ! grep -qxF "$file" "$HARDENED_FILES"; then
       # The file is not in our list, so an existing override is the administrator's, and stays.
@@ -39,7 +38,7 @@ harden_files() {
 
 # watch_cni_files: installs a path unit that corrects the modes in /etc/cni/net.d, where the pod network writes whenever its pod starts.
 # Files that are older than the host's marker are not ours, and are left alone. A chmod would make such a file look newer than the marker,
-# and the teardown would then take it for ours. write_file fails if a file is unchanged, hence `|| true`.
+# and the teardown would then take it for ours.
 watch_cni_files() {
   write_file "$UNITS/$CNI_MODES.service" 0644 <<UNIT || true
 # Written by kubeadm-ha.
@@ -84,7 +83,7 @@ unharden_files() {
   rm -f "$HARDENED_FILES"
 }
 
-# add_hardened_files_to_baseline: records the modes and units in the baseline, with which `kubeadm-ha drift` later compares the host.
+# add_hardened_files_to_baseline: records the modes and units in the baseline.
 add_hardened_files_to_baseline() {
   local file
   [[ -f $HARDENED_FILES ]] || return 0

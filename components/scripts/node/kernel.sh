@@ -1,5 +1,4 @@
 # Gives a node's kernel what Kubernetes needs, during the step `prepare`: modules, sysctls, and no swap.
-# `add_to_baseline KIND NAME [VALUE]` records each of these, so that `kubeadm-ha drift` can report later changes.
 # Uses lib/baseline.sh (add_to_baseline), lib/commands.sh (attempt, run_logged, run_or_die), lib/files.sh (write_if_changed).
 # Uses lib/lib.sh (LOG, STATE, as_number, die), lib/paths.sh (SYSCTLS), node/inotify.sh (INOTIFY_LIMITS, raise_inotify_limits).
 
@@ -71,7 +70,7 @@ turn_swap_off() {
     write_if_changed "$STATE/swap-masked" 0600 yes
     run_logged systemctl mask swap.target
   fi
-  # /proc/swaps has a heading, and then a line for each swap area in use. The empty argument selects run_or_die's default message.
+  # /proc/swaps has a heading, and then a line for each swap area in use.
   [[ $(wc -l </proc/swaps) -le 1 ]] || run_or_die "" "free some memory: the contents of the swap must fit into it" swapoff -a
   add_to_baseline swap swap.target
 }

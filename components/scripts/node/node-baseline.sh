@@ -11,8 +11,7 @@ BASELINE_COPIES=$BASELINES/update/texts
 # A node that lacks one of these paths has to join again.
 KUBELET_CREDENTIALS=(/etc/kubernetes/kubelet.conf /var/lib/kubelet/pki)
 
-# add_kubelet_to_baseline: records the kubelet's files, and that the kubelet runs. `add_to_baseline KIND NAME` adds one entry to the new
-# baseline, which is stored when the step succeeds. is_ours succeeds if kubeadm-ha has written the file.
+# add_kubelet_to_baseline: records the kubelet's files, and that the kubelet runs.
 add_kubelet_to_baseline() {
   local path
   add_settings_to_baseline "$KUBELET_CONFIG_FILE"
@@ -40,7 +39,6 @@ add_settings_to_baseline() {
 refresh_baseline_copies() {
   local file
   for file; do
-    # write_file returns 1 if the copy has this text already.
     [[ ! -f $BASELINE_COPIES$file ]] || write_file "$BASELINE_COPIES$file" 0600 <"$file" || true
   done
 }

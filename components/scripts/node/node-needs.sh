@@ -1,6 +1,5 @@
 # Gives a node, during its preparation, the packages, kernel modules and sysctls that the user has listed in `nodes` or in the node's pool.
 # NODE_PACKAGES and NODE_MODULES have names, separated by spaces. NODE_SYSCTLS has a line `NAME=VALUE` for each sysctl.
-# `add_to_baseline` records each of them, so that `kubeadm-ha drift` notices a later change.
 # Uses lib/baseline.sh (add_to_baseline), lib/commands.sh (RUN_AGAIN, run_or_die), lib/files.sh (write_if_changed), lib/lib.sh (LOG, die).
 # Uses node/kernel.sh (feature_present, read_sysctl), os/debian.sh (install_by_exact_names, missing_packages).
 # Reads the parameters NODE_MODULES, NODE_PACKAGES, NODE_SYSCTLS.
@@ -30,7 +29,6 @@ install_node_packages() {
   local package packages
   [[ -n $NODE_PACKAGES ]] || return 0
   read -ra packages <<<"$NODE_PACKAGES"
-  # The first argument is the advice in case apt fails.
   install_by_exact_names "if a name is wrong, $CORRECT_NEEDS" "${packages[@]}"
   for package in "${packages[@]}"; do
     # apt also accepts a name that another package only provides. No package of that name is installed then, so it still counts as missing.
@@ -40,7 +38,7 @@ install_node_packages() {
   done
 }
 
-# load_node_module NAME: loads the module, unless it is loaded or built in (feature_present). A blacklisted module ends the step, because
+# load_node_module NAME: loads the module, unless it is loaded or built in. A blacklisted module ends the step, because
 # the next boot would not load it.
 load_node_module() {
   feature_present "$1" || run_or_die "the kernel module $1 cannot be loaded" \

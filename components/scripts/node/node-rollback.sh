@@ -62,7 +62,6 @@ ExecStart=$FORMER_KUBELET \$KUBELET_KUBECONFIG_ARGS \$KUBELET_CONFIG_ARGS \$KUBE
 
 # run_installed_kubelet: makes systemd use the package's kubelet again, from its next start on.
 run_installed_kubelet() {
-  # end_work flushes the disk, and then deletes its arguments.
   end_work "$FORMER_KUBELET_UNIT"
   run_logged systemctl daemon-reload
 }

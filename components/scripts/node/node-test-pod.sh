@@ -32,23 +32,23 @@ start_new_pod() {
 
 # check_new_pod true|false: starts the test pod, and checks that an API server gets its logs. With `true`, it also checks the pod's network.
 check_new_pod() {
-  local has_network=$1 run address
+  local has_network=$1 run pod_address
   run=$(date +%s%N)
   start_new_pod "$run" limits "$has_network"
-  address=$(wait_for_output 120 "a new pod" new_pod_address_or_refusal "$run") || true
+  pod_address=$(wait_for_output 120 "a new pod" new_pod_address_or_refusal "$run") || true
   # If a LimitRange refuses the pod's limits, a second pod leaves its resources to that LimitRange.
-  if [[ -z $address && $(mirror_refusal) =~ $LIMIT_RANGE_REFUSES ]]; then
+  if [[ -z $pod_address && $(mirror_refusal) =~ $LIMIT_RANGE_REFUSES ]]; then
     run=$(date +%s%N)
     start_new_pod "$run" defaults "$has_network"
-    address=$(wait_for_output 60 "a new pod" new_pod_address "$run") || true
+    pod_address=$(wait_for_output 60 "a new pod" new_pod_address "$run") || true
   fi
-  if [[ -z $address ]]; then
+  if [[ -z $pod_address ]]; then
     check_refused_pod_runs
     return
   fi
   if [[ $has_network == true ]]; then
-    wait_until 30 "the new pod's network" answers_connection "$address" ||
-      fault "a new pod has no network: $address does not answer" || return 1
+    wait_until 30 "the new pod's network" answers_connection "$pod_address" ||
+      fault "a new pod has no network: $pod_address does not answer" || return 1
     becomes_ready || return 1
   fi
   wait_until 60 "an API server to reach the kubelet" probe_logs ||

@@ -16,7 +16,6 @@ use_join_credential() {
 # rejoin_worker JOIN-CONFIGURATION: lets kubeadm write the kubelet's files and start the kubelet. kubeadm needs the join credential for
 # that.
 rejoin_worker() {
-  # write_file fails if the text is unchanged, which is no error.
   write_file "$KUBEADM_PKI/ca.crt" 0644 <"$PKI/ca.crt" || true
   write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$1"
   # kubeadm refuses the name of a Node that is Ready, and this Node stays Ready for most of a minute after its kubelet has stopped.

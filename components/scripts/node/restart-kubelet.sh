@@ -1,4 +1,4 @@
-# Restarts the kubelet of a node that has joined, and rolls the change back if the kubelet does not work with it. Every step that restarts a
+# Restarts the kubelet of a node that has joined, and reports a change that the kubelet does not work with. Every step that restarts a
 # kubelet uses this file. Containers keep running. Pods that the new kubelet would reject were moved away earlier, by turns/turn.sh.
 # Uses lib/baseline.sh (without_baseline), lib/commands.sh (RUN_AGAIN, run_logged), lib/fault.sh (FAULT), lib/files.sh (write_if_changed).
 # Uses lib/flush.sh (end_work), lib/lib.sh (LOG, die, note), lib/paths.sh (KUBEADM_PKI, KUBELET_CONF), node/key-files.sh (KUBELET_RESTART).
@@ -9,11 +9,11 @@ SETTLES_SECONDS=10
 # The kubelet's kubeconfig and the CAs, as remember_access has found them.
 FORMER_KUBECONFIG='' FORMER_CAS=''
 
-# restart_kubelet [SECONDS [upgrade]]: succeeds if the new kubelet stays up for SECONDS, reports to the API, and has kept its pods. The pods
+# restart_kubelet SECONDS [upgrade]: succeeds if the new kubelet stays up for SECONDS, reports to the API, and has kept its pods. The pods
 # are compared with the list that remember_pods has made before the change.
 restart_kubelet() {
   start_kubelet restart
-  check_restarted_kubelet "${1:-$SETTLES_SECONDS}" "${2:-}"
+  check_restarted_kubelet "$@"
 }
 
 # start_kubelet start|restart: starts or restarts the kubelet. It also removes the marker KUBELET_RESTART, which says that the kubelet has
@@ -49,12 +49,12 @@ restart_with_new_access() {
   local ADMIN_CONF=$KUBELET_CONF why
   note "restarting the kubelet with $1"
   remember_pods
-  if restart_kubelet; then return; fi
+  if restart_kubelet "$SETTLES_SECONDS"; then return; fi
   why=$FAULT
   note "$why; rolling back to the previous settings"
   restore_previous_access
   remember_pods
-  restart_kubelet || fail_despite_rollback "$1" "$why"
+  restart_kubelet "$SETTLES_SECONDS" || fail_despite_rollback "$1" "$why"
   fail_after_rollback "$1" "$why" "$2"
 }
 

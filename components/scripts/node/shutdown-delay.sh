@@ -23,7 +23,6 @@ allow_shutdown_delay() {
     die "$file limits the delay of a shutdown to $own, and the kubelet's grace period needs $delay seconds" \
       "raise or remove InhibitDelayMaxSec in that file, or shorten the grace period in the stack file, then $RUN_AGAIN"
   fi
-  # write_file returns 1 if the file already has this text, hence `|| true`.
   write_file "$SHUTDOWN_DELAY" 0644 <<<"# Written by kubeadm-ha.
 [Login]
 InhibitDelayMaxSec=$delay" || true

@@ -27,7 +27,7 @@ check_control_plane() {
 }
 
 # warn_of_dhcp: warns of an address from DHCP, because certificates and etcd's members contain the address. This is no refusal, because the
-# DHCP server may have reserved the address, as every cloud does. Only a new host, which has no MARKER yet, gets the warning.
+# DHCP server may have reserved the address, as every cloud does. Only a new host gets the warning.
 warn_of_dhcp() {
   [[ -f $MARKER || $(ip -4 -oneline address show to "$ADDRESS") != *" dynamic "* ]] ||
     warn "the address $ADDRESS is from DHCP, and this host fails if it gets another" \

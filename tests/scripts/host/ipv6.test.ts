@@ -35,7 +35,10 @@ describe("forwarding", () => {
   it("begins after accept_ra=2, also at a boot, and ends before accept_ra is set back", () => {
     hostWith(1);
     const settings = ["net.ipv6.conf.eth0/7.accept_ra=2", ...forwarding];
-    expect([written("forward_ipv6 \"$IPV6_ADDRESS\""), written("forward_ipv6 \"$IPV6_ADDRESS\"")]).toEqual([settings, settings]);
+    expect([
+      written('forward_ipv6 "$IPV6_ADDRESS"'),
+      written('forward_ipv6 "$IPV6_ADDRESS"'),
+    ]).toEqual([settings, settings]);
     expect(host.read(file)).toBe(["# Written by kubeadm-ha.", ...settings, ""].join("\n"));
     expect(written("restore_ipv6")).toEqual([
       ...["all", "default", "eth0/7"].map((name) => `net.ipv6.conf.${name}.forwarding=0`),
@@ -46,14 +49,14 @@ describe("forwarding", () => {
 
   it("leaves accept_ra alone where the kernel does not read advertisements", () => {
     hostWith(0);
-    expect(written("forward_ipv6 \"$IPV6_ADDRESS\"")).toEqual(forwarding);
+    expect(written('forward_ipv6 "$IPV6_ADDRESS"')).toEqual(forwarding);
   });
 
   it("is not touched without dual stack, or on a node that was taken over", () => {
     hostWith(1);
-    expect(written("forward_ipv6 \"$IPV6_ADDRESS\"; restore_ipv6", "")).toEqual([]);
+    expect(written('forward_ipv6 "$IPV6_ADDRESS"; restore_ipv6', "")).toEqual([]);
     host.write("/var/lib/kubeadm-ha/before-adoption/configuration.tar", "");
-    expect(written("forward_ipv6 \"$IPV6_ADDRESS\"; restore_ipv6")).toEqual([]);
+    expect(written('forward_ipv6 "$IPV6_ADDRESS"; restore_ipv6')).toEqual([]);
   });
 });
 

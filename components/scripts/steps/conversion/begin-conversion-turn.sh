@@ -3,7 +3,6 @@
 # KIND is the kind of turn, such as `drain`. DRAIN_SECONDS and RULES, the user's rules for applications, are for begin_turn.
 # Uses api/kube.sh (ADMIN_CONF), conversion/conversion.sh (await_api_servers), lib/wait.sh (show_progress), turns/turn.sh (begin_turn).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${API_SERVERS?}" "${DRAIN_SECONDS:?}" "${RULES:=}"
-# `kube` uses the administrator's kubeconfig here, and long waits are shown to the user.
 # shellcheck disable=SC2034 # The shared scripts read them.
 ADMIN_CONF=/etc/kubernetes/admin.conf
 show_progress

@@ -81,6 +81,5 @@ add_endpoint_to_certificate() {
 switch_to_endpoint() {
   try_endpoint ask_endpoint_with_kubectl
   install -d -m 0700 "$STATE"
-  # move_node changes the kubeconfigs, and restarts their components. On a control plane node, it calls the function move_control_plane.
   move_node move_control_plane
 }

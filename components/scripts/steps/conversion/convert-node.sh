@@ -9,7 +9,8 @@
 # Uses conversion/conversion.sh (BEGUN, HAD_RENEWAL_TIMER, STAGED), conversion/layout.sh (without_packaged).
 # Uses inspection/services.sh (RENEWAL_TIMER), lib/commands.sh (RUN_AGAIN, attempt, cannot_check, run_logged), lib/fault.sh (FAULT, fault).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (LOG, STATE, die, note), lib/proxy.sh (use_proxy).
-# Uses lib/wait.sh (wait_for_output, wait_until), node/node-packages.sh (KUBERNETES_PACKAGES), node/restart-kubelet.sh (restart_kubelet).
+# Uses lib/wait.sh (wait_for_output, wait_until), node/node-packages.sh (KUBERNETES_PACKAGES).
+# Uses node/restart-kubelet.sh (SETTLES_SECONDS, restart_kubelet).
 # Uses os/debian.sh (has_downloads, hold_packages, install_downloads, is_installed).
 : "${HOST_NAME:?}"
 
@@ -116,7 +117,7 @@ start_services() {
   attempt systemctl reset-failed containerd kubelet
   run_logged systemctl reenable containerd kubelet
   systemctl restart containerd >>"$LOG" 2>&1 || fault "containerd does not start" || return
-  restart_kubelet || return
+  restart_kubelet "$SETTLES_SECONDS" || return
   awaited=$(wait_for_output 300 "the pods" pods_are_back) ||
     fault "these pods have not become ready again: ${awaited:-the API does not list them}"
 }

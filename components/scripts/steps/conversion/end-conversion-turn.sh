@@ -4,7 +4,6 @@
 # Uses api/kube.sh (ADMIN_CONF), api/leases.sh (node_ready), conversion/conversion.sh (await_api_servers), lib/commands.sh (RUN_AGAIN).
 # Uses lib/lib.sh (die), lib/wait.sh (show_progress, wait_until), turns/turn.sh (end_turn).
 : "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${API_SERVERS:?}" "${RULES:=}"
-# `kube` uses the administrator's kubeconfig here, and long waits are shown to the user.
 # shellcheck disable=SC2034 # The shared scripts read them.
 ADMIN_CONF=/etc/kubernetes/admin.conf
 show_progress

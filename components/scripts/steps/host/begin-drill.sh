@@ -8,7 +8,7 @@
 # Uses control-plane/static-pods.sh (end_tasks, running_containers), lib/lib.sh (WITHOUT_LOCK, die).
 : "${HOST_NAME:?}" "${ACTION:?}" "${TARGET?}" "${DURATION:?}" "${PEERS?}"
 
-# Steps normally take a lock on their host. This step does not, because waiting for the lock could delay the fault by minutes.
+# Waiting for the host's lock could delay the fault by minutes.
 export WITHOUT_LOCK=yes
 
 main() {

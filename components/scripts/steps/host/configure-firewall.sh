@@ -1,5 +1,5 @@
 # Loads the host's firewall (the setting `firewall`) in one transaction, now and at each boot. RULES is the text for nftables, and HOSTS are
-# the addresses that the firewall admits. The variables FIREWALL_* come from host/firewall.sh, and name our table, files and service.
+# the addresses that the firewall admits.
 #
 # A host that is being removed is no longer in HOSTS, but must stay admitted until it is drained. So the step runs twice. The first time,
 # such a "leaving" host stays admitted. The second time, at the end of the run, DISMISS is set, and the admission ends after GRACE.
@@ -29,12 +29,10 @@ include \"${FIREWALL_LEAVING%.nft}*.nft\""
   [[ -z $DISMISS ]] || leaving=${leaving// \}/ timeout $GRACE \}}
 
   write_unit "$FIREWALL_UNIT" < <(firewall_unit)
-  # Debian's nftables service drops all rules when it starts, reloads or stops. keep_loaded makes it load ours again.
   keep_loaded "$FIREWALL_RULES"
   systemctl is-enabled -q "$FIREWALL_SERVICE" || run_logged systemctl enable "$FIREWALL_SERVICE"
   # Flushed rules only come back while the service is active (host/flushed-rules.sh).
   run_logged systemctl start "$FIREWALL_SERVICE"
-  # add_to_baseline records what `kubeadm-ha drift` must find on this host: here the enabled service, and below the loaded table.
   add_to_baseline enabled "$FIREWALL_SERVICE"
   run_or_die "nftables does not load the firewall's rules" "" nft -f - <<<"include \"$FIREWALL_RULES\"
 $leaving"

@@ -1,6 +1,6 @@
 # Sets up the setting `monitoring` on a host: starts an exporter for Prometheus, and keeps everybody else from the ports with metrics. The
 # nftables rules come first, because later steps open such ports.
-# METRICS_RULES is the text of the nftables rules, and EXPORTER_UNIT the text of the exporter's unit. monitoring.sh names their files.
+# METRICS_RULES is the text of the nftables rules, and EXPORTER_UNIT the text of the exporter's unit.
 # Uses host/monitoring.sh (EXPORTER, EXPORTER_UNIT_FILE, METRICS_RULES_FILE), host/nftables.sh (keep_loaded).
 # Uses lib/baseline.sh (add_service_to_baseline, add_to_baseline), lib/commands.sh (run_logged, run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die), lib/reload.sh (reload_if_needed, write_unit), lib/schedule.sh (schedule).

@@ -4,6 +4,5 @@
 
 main() {
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then return_this_node; fi
-  # This removes the marker which says that the host is out of service.
   end_work "$IN_MAINTENANCE"
 }

@@ -15,7 +15,6 @@
 # Uses lib/schedule.sh (unschedule), node/node-rollback.sh (differs_from_former, node_files), roster/standing-down.sh (unwatch_roster).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${ACTION:?}" "${APT_SOURCE?}" "${KUBERNETES_REPOSITORY?}" "${ADOPT:=}"
 
-# The advice in error messages ends with these words.
 RUN_AGAIN="run \`kubeadm-ha release\` again"
 
 # was_not_reached: succeeds on a host under `adopt` that the takeover never changed. Such a host has nothing of ours to hand over.
@@ -23,8 +22,8 @@ was_not_reached() {
   [[ -n $ADOPT ]] && is_unowned
 }
 
-# A step normally takes the host's lock and writes a log. WITHOUT_LOCK turns both off. The checks must not hold the lock, because they test
-# whether another step holds it. A host that the takeover has not reached must get no files of ours.
+# The checks must not hold the lock, because they test whether another step holds it. A host that the takeover has not reached must get no
+# files of ours, such as the lock and the log.
 if [[ $ACTION == check* ]] || was_not_reached; then export WITHOUT_LOCK=yes; fi
 
 main() {
@@ -57,7 +56,6 @@ refuse_work_under_way() {
   ! is_step_running || die "a run of Pulumi, a backup or another command is at work here" "wait until it has ended, then $RUN_AGAIN"
   # This timer is active while `kubeadm-ha drill` keeps up a deliberate fault on this host. The timer ends that fault.
   ! systemctl is-active -q kubeadm-ha-end-drill.timer || die "a drill is under way" "wait until it has ended, then $RUN_AGAIN"
-  # unfinished_work prints a line for each marker of unfinished work. `finisher` is the command that finishes the work.
   while read -r file finisher _ meaning; do
     if [[ -z $file ]] || has_former_settings "$file"; then continue; fi
     die "work is unfinished here: $meaning ($file)" "$(how_to_finish "$finisher"), then $RUN_AGAIN"

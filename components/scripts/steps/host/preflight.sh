@@ -22,7 +22,7 @@
 : "${IPV6_ADDRESS:=}" "${IPV6_POD_SUBNET:=}" "${IPV6_SERVICE_SUBNET:=}" "${ROLLBACK_FROM:=}"
 : "${FIREWALL_PEERS:=}" "${TRUSTED_NETWORKS:=}" "${VOLUMES_DIRECTORY:=}"
 
-# A preflight changes nothing, so run_step, the function that calls `main`, must write neither a lock nor a log.
+# A preflight changes nothing, so it must write neither a lock nor a log.
 export WITHOUT_LOCK=yes
 # The caller takes the exit code 1 for a refusal of sudo (components/programs/stepCommand.ts), so a preflight that fails exits with 3.
 trap 'code=$?; ((code != 1)) || exit 3' EXIT

@@ -98,7 +98,8 @@ answer_of() {
   # If there is a proxy and no HTTP response has come, the proxy may be of a kind that only curl can use. No login is sent without TLS.
   if [[ -n ${https_proxy:-}${http_proxy:-} && $'\n'$answer != *$'\nHTTP/1.'* ]]; then
     [[ $url == https://* ]] || authorization=''
-    answer=$(ask_with_curl "$url" "$ca" "$header" ${authorization:+"Authorization: $authorization"} 2>&1 | head -c 262144 | tr -d '\0\r' || true)
+    answer=$(ask_with_curl "$url" "$ca" "$header" ${authorization:+"Authorization: $authorization"} 2>&1 |
+      head -c 262144 | tr -d '\0\r' || true)
   fi
   printf '%s %s\n' "$number" "$(printf %s "$answer" | base64 -w 0)"
 }

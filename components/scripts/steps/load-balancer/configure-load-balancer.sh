@@ -76,7 +76,6 @@ refuse_taken_ports() {
 # configure_balancer: tests and installs the configuration of HAProxy or nginx, and waits until the service answers.
 configure_balancer() {
   local config=${CONFIGS[$KIND]}
-  # This ends a run that uses an outdated Pulumi state, which would bring back a CA that has been replaced.
   refuse_dropped_keys "$DROPPED_KEYS" "$CA_CERTIFICATE"
   # need_reload leaves a reminder before the file changes, so that the reload also happens after an interruption.
   contains "$config" "$BALANCER_CONFIG" || need_reload "$KIND"
