@@ -53,6 +53,9 @@ export class RunningNode extends Sandbox {
     this.write("/etc/default/kubelet", "");
     this.write("/cluster/kubelet-config", "cgroupDriver: systemd\n");
     this.write("/var/lib/kubeadm-ha/joined", "c1\n");
+    // A step without the parameter ROLE tells a worker by its marker.
+    if (name === "w1")
+      this.write("/var/lib/kubeadm-ha/marker", "cluster=c1\nname=w1\nrole=worker\n");
     this.write("/var/lib/etcd/member/complete", "");
 
     const controlPlanes = ["cp1", "cp2", "cp3"];
