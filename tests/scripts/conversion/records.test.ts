@@ -45,9 +45,9 @@ const changes = () => host.read("/changes")?.replaceAll("-n kube-system ", "").t
 it("Calico's ConfigMap gets the endpoint, and then its readers restart one after the other", () => {
   expect(step("yes")).toEqual(succeeded);
   expect(changes()).toEqual([
-    `patch configmap ${name} --type merge -p {"data": {"KUBERNETES_SERVICE_HOST": "api.test", "KUBERNETES_SERVICE_PORT": "443"}}`,
+    `patch configmap ${name} --type merge -p {"data":{"KUBERNETES_SERVICE_HOST":"api.test","KUBERNETES_SERVICE_PORT":"443"}}`,
     ...["DaemonSet/calico-node", "Deployment/calico-typha"].flatMap((one) => [
-      expect.stringMatching(`^patch ${one} .*"kubeadm-ha/endpoint": "api.test:443"`),
+      expect.stringMatching(`^patch ${one} .*"kubeadm-ha/endpoint":"api.test:443"`),
       `rollout status ${one} --timeout=10m`,
     ]),
     "replace -f -",
