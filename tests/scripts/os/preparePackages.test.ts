@@ -136,11 +136,12 @@ describe("apt's lists", () => {
 
   it("are waited for with a time limit", () => {
     fail("install", 99, lock);
+    host.write("/.clock", `${host.read("/.clock")}sleep() { SECONDS=$((SECONDS + 60)); }\n`);
     const { code, stderr } = host.prepare();
     expect(code).toBe(1);
     expect(stderr).toContain(lock);
-    // Half an hour: a pause counts as ten seconds here.
-    expect(host.installations()).toHaveLength(181);
+    // Half an hour: a pause counts as a minute here.
+    expect(host.installations()).toHaveLength(31);
   });
 });
 
