@@ -212,7 +212,7 @@ no_proxy=.example.com,localhost,10.96.0.0/12
 
   it("is not used for the cluster's API, even if sudo passes it on", () => {
     const { stdout } = host.bash(`export HTTPS_PROXY=http://proxy https_proxy=http://proxy
-      source "$SCRIPTS/shared/proxy.sh"
+      source "$SCRIPTS/shared/lib.sh"
       env | grep -i proxy || echo none`);
     expect(stdout).toBe("none\n");
   });
