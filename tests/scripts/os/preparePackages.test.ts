@@ -136,10 +136,11 @@ describe("apt's lists", () => {
 
   it("are waited for with a time limit", () => {
     fail("install", 99, lock);
-    const { code, stderr } = host.prepare({}, "APT_SECONDS=300 bash -s");
+    host.write("/.clock", `${host.read("/.clock")}sleep() { SECONDS=$((SECONDS + 60)); }\n`);
+    const { code, stderr } = host.prepare();
     expect(code).toBe(1);
     expect(stderr).toContain(lock);
-    // Five minutes: a pause counts as ten seconds here.
+    // Half an hour: a pause counts as a minute here.
     expect(host.installations()).toHaveLength(31);
   });
 });
