@@ -1,5 +1,9 @@
 # Removes kubeadm-ha's own objects, annotations and etcd keys from a cluster, for `kubeadm-ha release`. That command (the step hand-over)
 # leaves a running cluster that no stack manages any more.
+# Uses addons/applied-addons.sh (ADDON_LABEL), addons/manifests.sh (OWNER_ANNOTATION), api/cluster-record.sh (recorded_id).
+# Uses api/kube.sh (ADMIN_CONF, kube), api/test-objects.sh (PROBE), etcd/etcdctl.sh (etcdctl_at), host/adoption.sh (was_adopted).
+# Uses lib/commands.sh (RUN_AGAIN, cannot_check, run_logged, run_or_die), lib/lib.sh (LIBRARY, PKI, die, owner).
+# Uses roster/roster.sh (ROSTER_NAME), turns/turn-record.jq (JQ_TURN_RECORD).
 
 # `kube` (kubectl) uses this kubeconfig. It is kubeadm's own, so it still works after an interrupted release has removed ours.
 ADMIN_CONF=/etc/kubernetes/admin.conf

@@ -2,6 +2,10 @@
 # does. `kubeadm reset` would kill the pod and leave the address on the interface, so every reset ends the pods and drops the address first.
 # The stack file must name that address. It is not derived from the endpoint, which could resolve to a host's own address.
 # An argument NAMES has pods' names, separated by spaces or line breaks.
+# Uses api/cluster-record.sh (cluster_record), control-plane/static-pods.sh (end_containers, running_containers, without_kubelet).
+# Uses host/teardown-limits.sh (FOLDERS), lib/baseline.sh (access_of), lib/commands.sh (RUN_AGAIN, attempt, run_logged, run_or_die).
+# Uses lib/files.sh (set_access, write_if_changed), lib/lib.sh (STATE, note), lib/paths.sh (MANIFESTS), lib/ports.sh (has_address).
+# Uses lib/wait.sh (wait_until).
 
 USER_PODS=$STATE/static-pods
 # This file lists the pods that the stack file wants. A pod has a line for each of its parts, and the second word is the part's kind:

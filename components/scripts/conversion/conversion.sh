@@ -1,6 +1,7 @@
 # What the steps of `kubeadm-ha convert` share. That command moves a cluster of another installer, such as kubespray, to packages, kubeadm's
 # paths and one API endpoint, so that it can be adopted. No stack manages these nodes yet, so this file overrides the shared defaults.
 # shellcheck disable=SC2034 # The shared scripts and the steps use these variables.
+# Uses api/kube.sh (ADMIN_CONF, kube), lib/commands.sh (RUN_AGAIN), lib/lib.sh (STATE, die), lib/wait.sh (wait_until).
 
 # This text goes into the advice of the shared functions' errors, which would otherwise name `pulumi up` and the stack file.
 RUN_AGAIN="run the same \`kubeadm-ha convert\` again"

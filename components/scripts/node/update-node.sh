@@ -4,6 +4,24 @@
 # - Every update copies the node's files to the directory FORMER_NODE_FILES before it writes any. A copy left over marks an unfinished run.
 # - The step `prepare` has already downloaded new packages, and has put a new configuration of containerd into WANTED_CONTAINERD_TOML.
 # - The argument CHANGE is `upgrade` if the kubelet's package changes, `downgrade` if it changes to an older minor version, or `settings`.
+# Uses api/leases.sh (renew_own_lease).
+# Uses containerd/containerd-package.sh (containerd_change_is_pending, end_containerd_change, install_downloaded_containerd).
+# Uses containerd/containerd-package.sh (pending_containerd_package, resume_containerd_change, undo_containerd_change).
+# Uses containerd/containerd-service.sh (CONTAINERD_LIMITS, limit_open_files), containerd/containerd-version.sh (CONTAINERD_TOML).
+# Uses containerd/containerd.sh (WANTED_CONTAINERD_TOML, has_cri, has_loaded_containers, restart_containerd).
+# Uses host/service-errors.sh (containerd_error, ignore_earlier_errors), lib/baseline.sh (without_baseline), lib/commands.sh (run_logged).
+# Uses lib/fault.sh (FAULT, fault), lib/files.sh (write_if_changed), lib/flush.sh (end_work), lib/lib.sh (note).
+# Uses lib/paths.sh (FORMER_MANIFESTS, FORMER_NODE_FILES, KUBELET_CONF, KUBELET_CONFIG_FILE), lib/versions.sh (later_minor).
+# Uses lib/wait.sh (wait_until).
+# Uses node/kubelet.sh (KUBELET_PACKAGES, annotate_cri_socket, delete_checkpoints, has_other_packages, install_kubelet, kubelet_version).
+# Uses node/kubelet.sh (remove_old_kubelet_flag, wants_fast_failover, write_kubelet_arguments).
+# Uses node/node-baseline.sh (add_kubelet_to_baseline, refresh_baseline_copies).
+# Uses node/node-rollback.sh (FORMER_KUBELET_UNIT, delete_former_node_files, differs_from_former, restore_former_node_files).
+# Uses node/node-rollback.sh (run_installed_kubelet, save_former_kubelet, save_former_node_files).
+# Uses node/node-smoke-test.sh (TEST_POD_SECONDS, remember_pods, smoke_test_node), node/patches.sh (PATCHES_FOLDER, has_kubelet_patch).
+# Uses node/restart-kubelet.sh (fail_after_rollback, fail_despite_rollback, restart_kubelet), node/servers.sh (server_in, set_server).
+# Uses os/debian.sh (KUBELET_ARGUMENTS_FILE), turns/own-drain.sh (drain_this_node, is_drained).
+# Uses turns/served-ports.sh (close_served_ports, open_served_ports), turns/turn-record.sh (return_this_node, try_to_return_node).
 
 # In these checkpoints, the kubelet's CPU and memory managers remember what they have given to containers. The kubelet refuses to start if
 # its settings no longer fit them, and then logs an error that matches CHECKPOINT_ERROR.

@@ -6,6 +6,11 @@
 # - REFUSAL: the reason that admission (a webhook, a quota or another policy) has given for refusing the test pods; otherwise empty.
 # - PROBES: the table of the test pods (see read_probes). `pick`, `among` and `except` filter such tables by column (lib/records.sh).
 # - STILL_FAILING: the nodes that have not passed the present check yet, one per line.
+# Uses api/kube.sh (kube), api/test-objects.sh (ADMISSION_REFUSES, PROBE, PROBE_SIZES, probe_daemon, probe_pod, refusal_in).
+# Uses lib/columns.jq (JQ_COLUMNS), lib/commands.sh (attempt), lib/lib.sh (LOG, warn), lib/records.sh (among, except, pick).
+# Uses lib/wait.sh (wait_until), node/node-test-pod.sh (sandbox_image).
+# Uses smoke-test/cluster-smoke-test.sh (ANSWER, CHECK_SECONDS, drop_down_nodes, fail_check, fail_with_write_error, kube_at_tested_server).
+# Uses smoke-test/user-policies.sh (REFUSAL, admission_fault, failed_creation).
 
 # shellcheck disable=SC2153 # test-objects.sh sets PROBE.
 # The nodes that have no room for a test pod.

@@ -5,6 +5,9 @@
 # - `look` prints what an unfinished operation has left behind: `busy` while this host still works for it, and `out HOST COMMAND` for each
 #   host that COMMAND has left out of service. This action also runs on load balancers and etcd hosts.
 # - `members` prints `member NAME ADDRESS` for each recorded node, or on the host of an external etcd for each of its recorded members.
+# Uses api/kube.sh (own_api_server), cluster/cluster-lock.sh (LEASE_CREDENTIAL, ask_own_api, end_cluster_lock, take_cluster_lock).
+# Uses etcd/etcdctl.sh (recorded_etcd_members), host/maintenance.sh (IN_MAINTENANCE, REBOOTING), lib/lock.sh (HOST_LOCK).
+# Uses lib/paths.sh (ETCD_MEMBER), lib/records.sh (except, pick), turns/turn-record.jq (JQ_TURN_RECORD).
 : "${HOST_NAME:?}" "${ACTION:?}" "${HOLDER:?}" "${LEASE_SECONDS:?}"
 
 main() {

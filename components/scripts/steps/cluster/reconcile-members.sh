@@ -6,6 +6,16 @@
 # - NODES_IN_MAINTENANCE names the nodes in maintenance, and LOST_HOSTS those that were given up with `gone: true`.
 # - REMOVED names the nodes that the user has taken out of the stack file.
 # - ONLY_METADATA is set by `kubeadm-ha repair`, and keeps the step from removing nodes.
+# Uses api/cluster-record.sh (cluster_record, unconfirmed_members, write_cluster_record), api/kube.sh (kube).
+# Uses api/leases.sh (has_running_kubelet), api/nodes.sh (delete_node, node_states, nodes_down), cluster/node-dns.sh (NODE_DNS_LABEL).
+# Uses control-plane/join-control-plane.sh (CONTROL_PLANE_TAINT, EXCLUDING_LABEL, mark_node_dedicated), etcd/etcdctl.sh (healthy_member).
+# Uses etcd/remove-members.sh (remove_members_at), etcd/stacked-etcd.sh (die_without_stacked_member, stacked_hosts).
+# Uses lib/columns.jq (JQ_COLUMNS), lib/commands.sh (RUN_AGAIN, repair_advice, run_logged), lib/lib.sh (LOG, as_number, die, note).
+# Uses lib/members.sh (refuse_unknown_members, removed_members), lib/records.sh (among, except, index_by_name, pick).
+# Uses lib/wait.sh (show_progress, wait_until), network/cilium.sh (has_own_cilium, wait_for_cilium).
+# Uses turns/clearance.sh (await_clearance, describe_turn), turns/leaving-volumes.sh (check_volumes), turns/turn-record.jq (JQ_TURN_RECORD).
+# Uses turns/turn-record.sh (TURN, close_turn, cordon_node, return_node), turns/turn-rules.sh (with_emergency).
+# Uses turns/turn.sh (begin_turn, end_turn, needs_turn).
 : "${HOST_NAME:?}" "${NODES:?}" "${CONTROL_PLANES:?}" "${ETCD_TOPOLOGY:?}" "${DRAIN_SECONDS:?}"
 : "${WORKERS_AT_ONCE:=}" "${NODES_IN_MAINTENANCE:=}" "${POOLS:=}" "${LOST_HOSTS:=}" "${RULES:=}" "${BEFORE_NODE:=}" "${AFTER_NODE:=}"
 : "${ONLY_METADATA:=}" "${REMOVED:=}"

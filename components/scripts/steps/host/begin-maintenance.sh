@@ -8,6 +8,15 @@
 # - VIRTUAL_IP and PORT are the API's endpoint. VIRTUAL_IP is empty unless another load balancer can take the address over from this host.
 # - ETCD_ENDPOINTS and ETCD_PREFIX describe an etcd that the user manages, and are empty otherwise.
 # - DRAIN_SECONDS limits the drain. SERVED_PORTS are the ports that are closed after the drain, so that their clients use other nodes.
+# Uses api/cluster-record.sh (other_control_planes), api/kube.sh (require_api_server).
+# Uses control-plane/existing-members.sh (require_existing_majority), control-plane/static-pods.sh (end_containers).
+# Uses control-plane/user-pods.sh (end_all_user_pods), etcd/etcdctl.sh (healthy_member), etcd/quorum.sh (has_quorum).
+# Uses etcd/release-member.sh (release_member), host/maintenance.sh (IN_MAINTENANCE, REBOOTING, RUN_MAINTENANCE_AGAIN, report_if_rebooting).
+# Uses host/service-updates.sh (find_held_updates, find_outdated_services, restart_one_by_one), lib/commands.sh (RUN_AGAIN, run_logged).
+# Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (at_end, die), lib/ports.sh (tcp_open).
+# Uses lib/wait-and-print.sh (wait_and_print), lib/wait.sh (wait_until).
+# Uses os/debian-updates.sh (finish_interrupted_updates, install_updates, install_updates_of, reboot_needed).
+# Uses turns/own-drain.sh (drain_this_node), turns/served-ports.sh (close_served_ports).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${PACKAGES:?}" "${REBOOT:?}" "${DRAIN_SECONDS:?}" "${MEMBERS?}" "${VIRTUAL_IP?}"
 : "${PORT:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}" "${SERVED_PORTS:=}"
 

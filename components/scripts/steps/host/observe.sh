@@ -9,6 +9,19 @@
 # - `kubelet`, as the only part, says how often the kubelet has crashed. `volumes`, as the only part, lists the largest local volumes.
 # BACKEND names the API servers' backend in HAProxy's statistics, and is empty without HAProxy. NODE_NAMES are the nodes whose kubelets are
 # asked. NETWORK_PODS selects the pods of the user's own pod network, with one query for fetch_system_pods on each line.
+# Uses addons/ingress.sh (read_ingress_certificates, read_unsafe_ingresses), api/kube.sh (api_answers).
+# Uses cluster/pod-paths.sh (read_pod_paths), cluster/readings.sh (read_cluster_lists, read_key_replacement, read_kubelets, read_nodes).
+# Uses containerd/containerd-version.sh (CONTAINERD_TOML), containerd/drop-ins.sh (drop_in_problem).
+# Uses control-plane/certificate-dates.sh (stale_components), control-plane/running-pods.sh (second_manifests).
+# Uses etcd/etcd-disk.sh (read_etcd_disk), etcd/etcdctl.sh (etcdctl_at, host_of, limit_etcdctl).
+# Uses etcd/snapshots.sh (backup_records, newest_record), etcd/voters.sh (lost_voters), guard/guards.sh (stopped_guards, taken_out).
+# Uses host/firewall.sh (firewall_is_missing).
+# Uses host/host-readings.sh (keepalived_in_fault, lacks_vrrp_socket, read_certificate_dates, read_disks, read_stood_down, read_time).
+# Uses host/host-readings.sh (read_volume_directories), host/local-volumes.sh (read_largest_volumes, read_volume_disk).
+# Uses host/maintenance.sh (IN_MAINTENANCE, is_step_running, json_list), host/service-updates.sh (outdated_services).
+# Uses host/traces.sh (read_changes, read_link, read_take_outs), lib/lib.sh (LIBRARY, LOG, PKI, WITHOUT_LOCK, owner).
+# Uses lib/ports.sh (has_address, tcp_open), load-balancer/backends.sh (server_states), load-balancer/forwarded-ports.sh (read_ports).
+# Uses os/debian-updates.sh (exempted_updates, reboot_needed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
 : "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${DEFAULT_CERTIFICATE:=}" "${ETCD_ENDPOINTS:=}" "${VOLUMES_DIRECTORY:=}"
 READ_SECONDS=${READ_SECONDS:-2}
