@@ -119,7 +119,7 @@ export class ApiServer {
     const input = `${assignments({ HOST_NAME: "cp1", ...parameters })}
       source ${folder}/load.sh ${folder}; ${step && `source ${folder}/steps/${step}.sh`}
       PATH=${programs}:$PATH STATE=${folder} KUBECACHEDIR=${folder}/cache WITHOUT_LOCK=yes STEP=test
-      ADMIN_CONF=$STATE/admin.conf ANSWER=$STATE/answer LOG=$STATE/log PRUNE_SECONDS=0 DELIVERY_FILE=$STATE/delivery
+      ADMIN_CONF=$STATE/admin.conf ERROR_FILE=$STATE/answer LOG=$STATE/log PRUNE_SECONDS=0 DELIVERY_FILE=$STATE/delivery
       logger() { :; }
       { ${text}
       } </dev/null`;

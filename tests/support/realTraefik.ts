@@ -55,7 +55,7 @@ export function applySpec(spec: Spec): Promise<Outcome> {
 
 /** What the API server says about the creation of these objects: nothing if it accepts them. */
 export async function refusalOf(MANIFEST: string, options = ""): Promise<string> {
-  const create = `FINAL_ERRORS=denied kube create --dry-run=server ${options} -f - <<<"$MANIFEST"`;
+  const create = `with_final_errors denied kube create --dry-run=server ${options} -f - <<<"$MANIFEST"`;
   const { code, stderr } = await api.bash(create, "", { MANIFEST });
   return code === 0 ? "" : stderr;
 }
@@ -63,7 +63,7 @@ export async function refusalOf(MANIFEST: string, options = ""): Promise<string>
 /** The sentences of the check of existing Ingresses. */
 export async function faultsFor(ingress: Settings): Promise<string[]> {
   const { stdout } = await api.bash(
-    `kube get ingressclasses,ingresses -A -o json | INGRESS_RULES=$INGRESS_RULES jq ".items | $INGRESS_FAULTS"`,
+    `kube get ingressclasses,ingresses -A -o json | jq --argjson wanted "$INGRESS_RULES" "$JQ_INGRESS"' .items | ingress_faults($wanted)'`,
     "",
     { INGRESS_RULES: ingressRulesParameter(specWith(ingress).ingress) ?? "" },
   );

@@ -47,7 +47,7 @@ it("the CAs are published, and the step names the namespaces that lack one", asy
   }
   const { stdout, stderr } = await api.bash(
     `PKI=$STATE; printf %s "$CAS" | tee $PKI/front-proxy-ca.crt >$PKI/ca.crt
-    publish_authorities; has_reached_namespaces || echo "$behind"`,
+    publish_authorities; has_reached_namespaces || echo "$FAULT"`,
     "publish-keys",
     { CAS: next + old },
   );
@@ -99,7 +99,7 @@ describe("the ConfigMap of the clients' CAs", () => {
     ];
     await api.kubectl("apply -f -", JSON.stringify({ apiVersion: "v1", kind: "List", items }));
     const { code } = await api.bash(
-      `holds() { [[ $(FINAL_ERRORS=. kube create configmap canary --dry-run=server 2>&1) == *"${message}"* ]]; }
+      `holds() { [[ $(with_final_errors . kube create configmap canary --dry-run=server 2>&1) == *"${message}"* ]]; }
       wait_until 60 policy holds`,
     );
     expect(code).toBe(0);

@@ -33,9 +33,9 @@ async function run(parameters: object, kubeadm = ""): Promise<Record<string, any
   };
   const { code, stdout, stderr } = await api.bash(
     `set -euo pipefail
-    remove_unwanted_failover
+    remove_unwanted_failover "$CLIENT_ENVIRONMENT"
     ${kubeadm}
-    apply_failover
+    apply_failover "$CLIENT_ENVIRONMENT"
     kube -n kube-system get daemonsets,deployments,services -o json`,
     "addons",
     {

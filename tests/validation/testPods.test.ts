@@ -39,9 +39,10 @@ async function proofWith(objects: readonly object[], inForce = `! kube ${barePod
     wait_until 60 "the policy" in_force
     sandbox_image() { echo pause:1; }
     probes_are_placed() { :; }
-    check_pods_are_placed 127.1.0.10 || true
-    kube -n kube-system get pods -l "run=$PROBE_RUN" -o json | jq --arg refusal "$REFUSAL" --arg former "$TARGET_REFUSAL" \
-      --arg tries "$PROBE_TARGET" '{$refusal, $former, $tries, requests: .items[0].spec.containers[0].resources.requests}'
+    refusal=''
+    check_pods_are_placed '' 127.1.0.10 || refusal=\${FAULT#admission refuses the test pods: }
+    kube -n kube-system get pods -l "run=$PROBE_RUN" -o json | jq --arg refusal "$refusal" --arg former "$TARGET_REFUSAL" \
+      '.items[0].spec.containers[0] | {$refusal, $former, tries: (.readinessProbe.tcpSocket.host // ""), requests: .resources.requests}'
     [[ -z $INPUT ]] || kube delete -f - <<<"$INPUT" >>"$LOG"
     [[ -z $INPUT ]] || wait_until 60 "the policy's end" kube ${barePod}`,
     "",

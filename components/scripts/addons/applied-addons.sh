@@ -4,9 +4,9 @@
 #   its mark differs from its wanted digest. An add-on without a mark is only applied if the Pulumi program asks for that, as it does for a
 #   new one. Otherwise it just gets its mark, because it was only renamed, or was applied by an earlier release of kubeadm-ha.
 # - The manifests are kept for `kubeadm-ha drift`, and may have secrets. An argument PACKED is a manifest after gzip and base64.
-# A function that writes the record leaves the reason of a failure in the file $ANSWER, where until_written reads it.
-# Uses addons/manifests.sh (APPLY_SECONDS, TRANSIENT_ERRORS, censor_secret_errors), api/kube.sh (kube).
-# Uses lib/commands.sh (ETCD_IS_FULL, RUN_AGAIN, run_logged), lib/lib.sh (die), smoke-test/cluster-smoke-test.sh (ANSWER).
+# A function that writes the record leaves the reason of a failure in ERROR_FILE, where until_written reads it.
+# Uses addons/manifests.sh (APPLY_SECONDS, TRANSIENT_ERRORS, censor_secret_errors), api/kube.sh (ERROR_FILE, kube).
+# Uses lib/commands.sh (ETCD_IS_FULL, RUN_AGAIN, run_logged), lib/lib.sh (die).
 
 # A run delivers its manifests to this file, from which apply-manifests reads them.
 DELIVERY_FILE=/run/kubeadm-ha/addons
@@ -36,7 +36,7 @@ store_manifest() {
   fold -w "$PART_CHARACTERS" <<<"$2" | jq -cRn --arg name "$1" --arg key "$ADDON_LABEL" --arg count "$count" '[inputs] | to_entries[]
     | {apiVersion: "v1", kind: "Secret", type: "kubeadm-ha/manifest", data: {manifest: .value},
       metadata: {name: "kubeadm-ha-addon.\($name).\(.key)", labels: {($key): $name, "kubeadm-ha/parts": $count}}}' | write_secrets &&
-    kube -n kube-system delete secrets -l "$ADDON_LABEL=$1,kubeadm-ha/parts!=$count" --wait=false &>"$ANSWER"
+    kube -n kube-system delete secrets -l "$ADDON_LABEL=$1,kubeadm-ha/parts!=$count" --wait=false &>"$ERROR_FILE"
 }
 
 # stored_manifest NAME: prints the add-on's manifest. If a part is missing, gzip fails, and so does the function.
@@ -57,11 +57,11 @@ unpacked() {
   base64 -d | gzip -d
 }
 
-# write_secrets < OBJECTS: applies the Secrets. The API's error may quote the Secrets, so $ANSWER only gets known phrases of the error.
+# write_secrets < OBJECTS: applies the Secrets. The API's error may quote the Secrets, so ERROR_FILE only gets known phrases of the error.
 write_secrets() {
   local said
   said=$(kube -n kube-system apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - 2>&1) && return
-  { grep -o 'database space exceeded' <<<"$said" || censor_secret_errors <<<"$said"; } >"$ANSWER"
+  { grep -o 'database space exceeded' <<<"$said" || censor_secret_errors <<<"$said"; } >"$ERROR_FILE"
   return 1
 }
 
@@ -70,9 +70,8 @@ write_secrets() {
 until_written() {
   local begin=$SECONDS said
   until "$@"; do
-    said=$(<"$ANSWER")
+    said=$(<"$ERROR_FILE")
     [[ $said != *"database space exceeded"* ]] || die "the record of the add-ons cannot be written" "$ETCD_IS_FULL"
-    # TRANSIENT_ERRORS matches the errors that may go away, and APPLY_SECONDS is how long to keep trying (both in manifests.sh).
     # The message cuts the reason off at its semicolon, after which censor_secret_errors gives advice that does not fit here.
     [[ $said =~ $TRANSIENT_ERRORS && $((SECONDS - begin)) -lt $APPLY_SECONDS ]] ||
       die "the add-ons were applied, but their record cannot be written: ${said%%;*}" \

@@ -1,31 +1,13 @@
 # Applies the objects of manifests for manifests.sh, and removes the fields that a manifest no longer has. Begin reading at apply_fields.
 # OBJECTS is JSON, one object a line. The usual way is server-side apply ("on the server"), in which the API server records which field
 # manager has set each field. Server-side apply refuses some objects that `kubectl apply` accepts. Those are applied "on the client".
-# Uses addons/manifests.sh (OBJECT_FUNCTIONS, installed_objects), api/kube.sh (kube).
+# Uses addons/fields.jq (JQ_FIELDS), addons/manifests.jq (JQ_MANIFESTS), addons/manifests.sh (installed_objects), api/kube.sh (kube).
 
 # After these errors of a server-side apply, a client-side apply is tried. The server refuses a list in which two items have the same key,
 # and a null in a custom resource. It also refuses a change that conflicts with a default: a Deployment cannot change to the strategy
 # `Recreate` while it has the `rollingUpdate` that the server has filled in.
 REFUSED_ON_SERVER='is invalid|failed to create typed patch object'
 LAST_APPLIED=kubectl.kubernetes.io/last-applied-configuration
-
-# These jq functions work with managedFields, in which an object lists the fields of each manager as a tree. There `f:NAME` is a field,
-# `k:{"name":"X"}` is the list item with that key, `v:"X"` is the list item with that value, and `.` is the enclosing item itself.
-# - `is_of` takes an entry of managedFields, and is true if it belongs to one of $managers, and is not about a subresource such as `status`.
-# - `fields_of` takes an object, and merges the trees of $managers.
-# - `stands_for` takes a `k:` or `v:` key, and is true if that key stands for the list item $item.
-# - `only` reduces a value to the fields of the tree $fields. If the tree has only the name of a list item, the whole item is kept. That
-#   happens with an environment variable that we have set, and whose value somebody else has changed.
-# shellcheck disable=SC2016 # These variables are jq's.
-FIELD_FUNCTIONS='
-  def is_of($managers): (.manager | IN($managers[])) and (.subresource | not);
-  def fields_of($managers): reduce (.metadata.managedFields[]? | select(is_of($managers)).fieldsV1) as $more ({}; . * $more);
-  def stands_for($item): (.[2:] | fromjson) as $key
-    | if startswith("v:") then $key == $item else all($key | to_entries[]; .value == $item[.key]) end;
-  def only($fields): if $fields | IN({}, {".": {}, "f:name": {}}) then .
-    elif type == "array" then map(. as $item | first($fields | keys[] | select(. != "." and stands_for($item))) as $key | only($fields[$key]))
-    elif type == "object" then with_entries(($fields["f:\(.key)"] | values) as $inner | .value |= only($inner))
-    else . end;'
 
 # field_manager OWNER: prints the field manager for the objects of OWNER, such as `addons` or `pod-network`. Add-ons have a manager of their
 # own. With a shared manager, an add-on that patches one of kubeadm-ha's objects would remove all other fields of that object.
@@ -93,10 +75,9 @@ apply_either_way() {
 apply_on_client() {
   local former
   # `former` is the installed object, reduced to its name and the manager's fields. It is empty if the object is new or has the annotation.
-  former=$(installed_objects "$2" . | jq -c --arg manager "$1" --arg key "$LAST_APPLIED" "$FIELD_FUNCTIONS"'
+  former=$(installed_objects "$2" whole | jq -c --arg manager "$1" --arg key "$LAST_APPLIED" "$JQ_MANIFESTS$JQ_FIELDS"'
     select(.metadata.annotations[$key] | not) | fields_of([$manager]) as $fields
-    | (if $fields == {} then {} else only($fields) end) * {apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}') ||
-    return 1
+    | (if $fields == {} then {} else only_fields($fields) end) * object_stub') || return 1
   [[ -z $former ]] || kube apply set-last-applied --create-annotation -f - <<<"$former" >/dev/null || return 1
   if kube apply "--field-manager=$1" -f - <<<"$2"; then return 0; fi
   # The apply has failed, so the annotation that was just added is removed again.
@@ -111,12 +92,7 @@ remove_former_keys() {
   [[ $2 == *'"Secret"'* ]] || return 0
   secrets=$(jq -c 'select(.kind == "Secret" and .apiVersion == "v1")' <<<"$2") || return 1
   [[ -n $secrets ]] || return 0
-  # `entry` (OBJECT_FUNCTIONS of manifests.sh) identifies an object, and so finds `$new`, the manifest of each installed Secret.
-  # `$gone` has the keys that this manager once set in `stringData`, and that the manifest lacks now.
-  # `changed` gets the Secrets that still have such keys, with those keys deleted.
-  changed=$(installed_objects "$secrets" . | jq -c --arg manager "$1" --slurpfile wanted <(printf %s "$secrets") \
-    "$OBJECT_FUNCTIONS$FIELD_FUNCTIONS"'INDEX($wanted[]; entry)[entry] as $new
-    | ([fields_of([$manager])["f:stringData"] // {} | keys[][2:]] - ($new.data + $new.stringData + {} | keys)) as $gone
-    | select(any(.data // {} | keys[]; IN($gone[]))) | del(.data[$gone[]])') || return 1
+  changed=$(installed_objects "$secrets" whole | jq -c --arg manager "$1" --slurpfile wanted <(printf %s "$secrets") \
+    "$JQ_MANIFESTS$JQ_FIELDS"' without_former_keys($manager; INDEX($wanted[]; manifest_entry)[manifest_entry])') || return 1
   [[ -z $changed ]] || kube replace "--field-manager=$1" -f - <<<"$changed"
 }

@@ -3,9 +3,11 @@
 #   An annotation marks the objects that the owner has created, and only those may be pruned.
 # - OBJECTS are JSON, one a line. They may be Secrets, so they never become a program's argument, and never go into a file or a log.
 # - WHAT names the manifest in messages, as in "the add-on cert-manager".
-# Uses addons/fields.sh (apply_fields, field_manager), api/cluster-record.sh (cluster_record, write_cluster_record), api/kube.sh (kube).
-# Uses lib/commands.sh (ETCD_IS_FULL, RUN_AGAIN), lib/lib.sh (LOG, die, warn), lib/wait.sh (waited).
+# Uses addons/fields.sh (apply_fields, field_manager), addons/manifests.jq (JQ_MANIFESTS), addons/pod-security.sh (remember_violations).
+# Uses api/cluster-record.sh (cluster_record, write_cluster_record), api/kube.sh (kube), lib/commands.sh (ETCD_IS_FULL, RUN_AGAIN).
+# Uses lib/lib.sh (LOG, die, warn), lib/wait.sh (waited).
 
+# manifests.jq has this name too.
 OWNER_ANNOTATION=kubeadm-ha/owner
 # A manifest may wait this long for a CRD or a webhook, whose pod may have to pull its image first.
 APPLY_SECONDS=300
@@ -14,21 +16,24 @@ TRANSIENT_ERRORS='no matches for kind|failed calling webhook|conversion webhook|
 TRANSIENT_ERRORS+='|being terminated|is terminating|deadline exceeded|Timeout exceeded|[(]Timeout[)]'
 # kubectl prints such lines beside its errors, for example while an APIService is down.
 KUBECTL_NOISE='^([EWI][0-9]{4} |Warning: |ensure CRDs are installed|$)'
-# pass_on_warnings sets this to yes if an add-on violates a Pod Security Standard. pod-security.sh reads it.
-SAW_POD_SECURITY_WARNING=no
-# charts.sh sets this to yes for a chart with secret values. Any field of its objects, except their names, may then have a secret.
+# With `yes`, any field of the objects, except their names, may have a secret. So the API's answers stay out of logs and messages.
 HAS_SECRETS=no
+# With `yes`, an owner also gets the objects that a release of kubeadm-ha has created without an annotation.
+ADOPTS=no
 
-# These jq functions take an object. Its entry is its line in the record, `KIND GROUP NAMESPACE NAME`, with `-` for the core group.
-# - `entry` is for an object of a manifest. A manifest does not tell whether a kind has namespaces, so a missing namespace is `default`.
-# - `installed_entry` is for an object from the cluster. There a missing namespace is `-`.
-# - `owner` gives the value of the owner's annotation, or null.
-# shellcheck disable=SC2016 # These variables are jq's.
-OBJECT_FUNCTIONS='
-  def entry($namespace): "\(.kind) \(.apiVersion | split("/") | if length > 1 then .[0] else "-" end) \($namespace) \(.metadata.name)";
-  def entry: entry(.metadata.namespace | select(. != "") // "default");
-  def installed_entry: entry(.metadata.namespace // "-");
-  def owner: .metadata.annotations["'$OWNER_ANNOTATION'"];'
+# with_secrets_of ADDON COMMAND...: runs the command with HAS_SECRETS, if the add-on is a chart with secret values. ADDON is JSON, and may
+# also be a list of add-ons.
+with_secrets_of() {
+  local HAS_SECRETS
+  HAS_SECRETS=$(jq -r 'if [.] | flatten | any(.release.secrets[0]) then "yes" else "no" end' <<<"$1")
+  "${@:2}"
+}
+
+# with_adoption COMMAND...: runs the command with ADOPTS.
+with_adoption() {
+  local ADOPTS=yes
+  "$@"
+}
 
 # parse_manifest MANIFEST: prints the manifest as JSON. Before 1.33, kubectl takes every text that begins with a brace for JSON, so YAML in
 # flow style gets a `---` in front.
@@ -57,7 +62,7 @@ recorded_objects() {
 
 # object_lines OBJECTS: prints `KIND GROUP NAMESPACE NAME` for each of the objects.
 object_lines() {
-  jq -r "$OBJECT_FUNCTIONS entry" <<<"$1"
+  jq -r "$JQ_MANIFESTS"' manifest_entry' <<<"$1"
 }
 
 # record_objects OWNER OBJECTS: adds the objects to the record. That comes before they are applied, so an interrupted run forgets none.
@@ -68,34 +73,25 @@ record_objects() {
   [[ $all == "$former" ]] || write_cluster_record "objects.$1" "$all"
 }
 
-# installed_objects OBJECTS [JQ-FILTER]: prints those of the objects that exist, as the cluster has them; by default only their kind and
+# installed_objects OBJECTS [whole]: prints those of the objects that exist, as the cluster has them; without `whole` only their kind and
 # their metadata. An object of an unknown kind counts as missing.
 installed_objects() {
-  local names said filter=${2:-'{apiVersion, kind, metadata}'}
-  names=$(jq -c '{apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}' <<<"$1") || return 1
+  local names said
+  names=$(jq -c "$JQ_MANIFESTS"' object_stub' <<<"$1") || return 1
   if ! { said=$({ kube get --ignore-not-found --show-managed-fields -o json -f - <<<"$names" |
-    jq -c '.items[]? // . | select(.kind != "List") | '"$filter" >&3; } 2>&1); } 3>&1; then
+    jq -c --arg extent "${2:-}" '.items[]? // . | select(.kind != "List")
+      | if $extent == "whole" then . else {apiVersion, kind, metadata} end' >&3; } 2>&1); } 3>&1; then
     # kubectl has failed, which is expected for an unknown kind. grep prints all other errors, and the function fails if there are any.
     ! grep -vE "$KUBECTL_NOISE|no matches for kind" <<<"$said" >&2
   fi
 }
 
-# with_owner OWNER OBJECTS: prints the objects, and adds the owner's annotation to those that this owner may prune later:
-# - an object that is new, or that has this owner already;
-# - an object of the owner `addons`, which the other owners may take over;
-# - if the caller sets ADOPTS=yes, an object whose field managers show that kubeadm-ha has created it. Old releases set no annotation.
-# Any other object existed before, and is changed but not owned. For example, an add-on that patches the pod network does not own it.
-# In the jq program, `$live` is the object in the cluster. It is looked up with its namespace, and then as a cluster-scoped object.
-with_owner() {
+# claimed_objects OWNER OBJECTS: prints the objects, and adds the owner's annotation to those that this owner may prune later.
+claimed_objects() {
   local installed
   installed=$(installed_objects "$2") || return 1
-  jq -cn --arg owner "$1" --arg key "$OWNER_ANNOTATION" --arg adopts "${ADOPTS:-no}" --slurpfile installed <(printf %s "$installed") \
-    "$OBJECT_FUNCTIONS"'
-    def was_created_by_us: [.metadata.managedFields[]? | select(.subresource | not).manager] | any(. == "kubeadm-ha")
-      and all(test("^(kubeadm-ha|kube-controller-manager|kubectl-(patch|rollout|edit|annotate|label))$"));
-    def may_be_owned: . == null or (owner | IN($owner, "addons")) or ($adopts == "yes" and was_created_by_us);
-    INDEX($installed[]; installed_entry) as $index | inputs | ($index[entry] // $index[entry("-")]) as $live
-    | if $live | may_be_owned then .metadata.annotations[$key] = $owner else del(.metadata.annotations[$key]) end' <<<"$2"
+  jq -cn --arg owner "$1" --arg adopts "$ADOPTS" --slurpfile installed <(printf %s "$installed") "$JQ_MANIFESTS"'
+    INDEX($installed[]; installed_entry) as $index | inputs | claimed_for($owner; counterpart_in($index); $adopts == "yes")' <<<"$2"
 }
 
 # apply_manifest OWNER WHAT OBJECTS: applies the objects in the three parts of apply_part, and retries the failed parts while the errors are
@@ -130,11 +126,11 @@ apply_manifest() {
 }
 
 # pass_on_warnings WHAT OUTPUT: shows the API server's first five warnings. Warnings about a format in a CRD's schema do no harm, and are
-# left out. A warning of Pod Security only sets SAW_POD_SECURITY_WARNING.
+# left out. Those of Pod Security are for pod-security.sh.
 pass_on_warnings() {
   local text
   printf %s "$2" >>"$LOG"
-  [[ $2 != *"would violate PodSecurity"* ]] || SAW_POD_SECURITY_WARNING=yes
+  remember_violations "$2"
   while read -r text; do
     warn "the API server warns about $1: $text" "its objects were applied; correct the manifest, or see whether it has a newer release"
   done < <(awk '/would violate PodSecurity|unrecognized format/ { next } sub(/^Warning: /, "") && !seen[$0]++ && ++count <= 5' <<<"$2" |
@@ -145,13 +141,10 @@ pass_on_warnings() {
 apply_part() {
   local objects
   # jq selects the objects of this part, and puts the Namespaces in front, because ServiceAccounts need them.
-  objects=$(jq -cn --arg part "$2" '
-    def part: if .kind | IN("Namespace", "CustomResourceDefinition", "ServiceAccount") then "first"
-      elif .kind == "Secret" then "secrets" else "rest" end;
-    [inputs | select(part == $part)]
+  objects=$(jq -cn --arg part "$2" "$JQ_MANIFESTS"' [inputs | select(manifest_part == $part)]
     | (.[] | select(.kind == "Namespace")), (.[] | select(.kind != "Namespace"))' <<<"$3") || return 1
   [[ -n $objects ]] || return 0
-  objects=$(with_owner "$1" "$objects") || return 1
+  objects=$(claimed_objects "$1" "$objects") || return 1
   apply_fields "$(field_manager "$1")" <<<"$objects"
 }
 

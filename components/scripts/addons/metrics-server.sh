@@ -1,7 +1,8 @@
 # The checks of metrics-server in the step apply-manifests. Before the step applies the manifest, the cluster must have no other
 # metrics-server. Afterwards, ours must serve metrics.
-# Uses addons/manifests.sh (OBJECT_FUNCTIONS, installed_objects), api/kube.sh (kube), api/nodes.sh (node_states).
-# Uses lib/commands.sh (RUN_AGAIN), lib/lib.sh (LOG, die, warn), lib/records.sh (except, pick), lib/wait.sh (wait_until).
+# Uses addons/manifests.jq (JQ_MANIFESTS), addons/manifests.sh (installed_objects), api/kube.sh (kube), api/nodes.sh (node_states).
+# Uses lib/commands.sh (RUN_AGAIN), lib/fault.sh (FAULT, fault), lib/lib.sh (LOG, die, warn), lib/records.sh (except, pick).
+# Uses lib/wait.sh (wait_until).
 
 METRICS_API=v1beta1.metrics.k8s.io
 # metrics-server's pods may take this long to pull their image, and to read the kubelets twice.
@@ -11,10 +12,8 @@ METRICS_SECONDS=300
 # (JSON lines). Only one program can serve the metrics API. And if we changed somebody else's objects, we could not undo that.
 refuse_other_metrics_server() {
   local other
-  # installed_objects prints those of the objects that the cluster has. The jq function `owner` (OBJECT_FUNCTIONS in manifests.sh) reads
-  # the annotation that kubeadm-ha puts on its own objects.
   other=$(installed_objects "$(jq -c 'select(.kind | IN("APIService", "Deployment"))' <<<"$1")" |
-    jq -r "$OBJECT_FUNCTIONS"' select(owner | not) | "\(.kind) \(.metadata.name)"' | paste -sd ,)
+    jq -r "$JQ_MANIFESTS"' select(object_owner | not) | "\(.kind) \(.metadata.name)"' | paste -sd ,)
   [[ -z $other ]] || die "the cluster has another metrics-server (${other//,/, }); nothing was changed" \
     "remove it in the way that it was installed, or set metricsServer: false, then $RUN_AGAIN"
 }
@@ -22,8 +21,7 @@ refuse_other_metrics_server() {
 # require_metrics: ends the step unless metrics-server serves metrics. A single node without metrics is only a warning, because the node may
 # be in maintenance, and lack its serving certificate.
 require_metrics() {
-  local ready lacking=''
-  # node_states prints `NAME READY` for each Node, and pick prints the names of those that are Ready. has_metrics_of sets `lacking`.
+  local ready
   ready=$(node_states | pick node-state name ready=True)
   if [[ -z $ready ]]; then
     warn "no node is Ready, so metrics-server was not verified" "install a pod network, then try \`kubectl top nodes\`"
@@ -33,7 +31,7 @@ require_metrics() {
 $(metrics_server_state | cut -c 1-400 | sed 's/^/    /')" \
     "nodes must be able to pull its image, its pods must reach port 10250 of all nodes, and control planes must reach its Service; then $RUN_AGAIN"
   wait_until 60 "the metrics of every node" has_metrics_of "$ready" ||
-    warn "no metrics of: $(paste -sd ' ' <<<"$lacking")" "kubectl -n kube-system logs -l k8s-app=metrics-server"
+    warn "no metrics of: $(paste -sd ' ' <<<"$FAULT")" "kubectl -n kube-system logs -l k8s-app=metrics-server"
 }
 
 # serves_metrics: succeeds if the Deployment is rolled out, and at least one node has metrics. Before the rollout has ended, a pod of an
@@ -48,11 +46,11 @@ nodes_with_metrics() {
   kube get --raw "/apis/${METRICS_API#*.}/${METRICS_API%%.*}/nodes" | jq -r '.items[].metadata.name'
 }
 
-# has_metrics_of NAMES: succeeds if all these nodes have metrics, and sets the caller's `lacking` to the nodes without.
+# has_metrics_of NAMES: succeeds if all these nodes have metrics. Otherwise FAULT has the others.
 has_metrics_of() {
-  # `except host name LIST` (records.sh) passes on the lines of its input, here the NAMES, that are not in LIST.
+  local lacking
   lacking=$(except host name "$(nodes_with_metrics || true)" <<<"$1")
-  [[ -z $lacking ]]
+  [[ -z $lacking ]] || fault "$lacking"
 }
 
 # metrics_server_state: prints hints for the error message: the APIService's conditions, why the pods wait, and their last two errors.

@@ -1,15 +1,16 @@
 # Deletes ("prunes") the objects that have left the manifests, after the manifests were applied. Manifests belong to an OWNER: `addons`,
 # `pod-network` or `metrics-server`. The cluster's record lists each owner's objects, and an annotation marks the objects that the owner
 # has created (manifests.sh). An object whose deletion would lose data is only deleted if the user has named it in `addonsMayDelete`, which
-# arrives as MAY_DELETE, with one title a line. `pick`, `among` and `except` filter entries by their columns; their first argument,
-# `object`, names the layout of the columns. The functions pass objects around in three forms:
+# arrives as MAY_DELETE, with one title a line.
+# The functions pass objects around in three forms:
 # - An ENTRY is a line of the record, such as `Deployment apps shop web`: kind, API group, namespace and name, with `-` for none.
 # - A TITLE is how messages and MAY_DELETE name an object, such as `PersistentVolumeClaim/shop/data`.
 # - FOUND is a line of find_object, which describes the object as the cluster has it.
-# Uses addons/manifests.sh (OBJECT_FUNCTIONS, OWNER_ANNOTATION, installed_objects, object_lines, recorded_objects).
-# Uses addons/uninstall.sh (release_secrets_among, run_uninstall_hooks), api/cluster-record.sh (write_cluster_record), api/kube.sh (kube).
-# Uses lib/commands.sh (RUN_AGAIN, run_or_die), lib/lib.sh (die, note, warn), lib/records.sh (among, except, pick).
-# Uses lib/wait.sh (wait_until), smoke-test/cluster-smoke-test.sh (ANSWER).
+# An argument WANTED has the entries of the objects that the manifests still have.
+# Uses addons/manifests.jq (JQ_MANIFESTS), addons/manifests.sh (OWNER_ANNOTATION, installed_objects, object_lines, recorded_objects).
+# Uses addons/uninstall.sh (release_secrets_among, run_uninstall_hooks), api/cluster-record.sh (write_cluster_record).
+# Uses api/kube.sh (ERROR_FILE, kube), lib/commands.sh (RUN_AGAIN, run_or_die), lib/lib.sh (as_number, die, note, warn).
+# Uses lib/records.sh (among, except, pick), lib/wait.sh (wait_until).
 # Reads the parameters MAY_DELETE.
 
 # Objects of these kinds take data with them. They go last, in this order, and only if MAY_DELETE names them.
@@ -27,47 +28,49 @@ PRUNE_SECONDS=120
 # Chains of Kubernetes' ownerReferences, which have nothing to do with OWNER, are only followed this far, because they may form a circle.
 OWNER_LEVELS=5
 
-# prune_objects OWNER OBJECTS [PATTERN]: prunes the entries of the record that are not among OBJECTS, the objects of the present manifests.
-# With PATTERN, only the matching entries are pruned. The last entry goes first, so that a custom resource is deleted while its controller
-# still runs. A chart keeps its uninstall hooks in a Secret for its release; `records` has the entries of those Secrets. The order is:
+# What missing_permissions needs to know of the cluster during one pruning: the lines of data_objects_with_owner_uids, and those of
+# leaving_namespaces_and_crds.
+DEPENDENTS='' GOING=''
+# What prune_object has decided during one pruning. These lists have entries:
+# - SETTLED: the entries that are dealt with, and leave the record.
+# - RETAINED: the objects that stay for their resource policy.
+# - UNPERMITTED: the objects that stay because MAY_DELETE does not permit the loss of their data.
+SETTLED='' RETAINED='' UNPERMITTED=''
+# These titles are for the warnings at the end: the objects in UNPERMITTED, what MAY_DELETE lacks, and the objects without any owner.
+KEPT_TITLES='' LACKING_TITLES='' UNOWNED_TITLES=''
+
+# prune_objects OWNER OBJECTS [UNINSTALLS [PATTERN]]: prunes the entries of the record that are not among OBJECTS, the objects of the
+# present manifests. UNINSTALLS is for run_uninstall_hooks. With PATTERN, only the matching entries are pruned. The last entry goes first,
+# so that a custom resource is deleted while its controller still runs. A chart keeps its uninstall hooks in a Secret for its release;
+# `records` has the entries of those Secrets. The order is:
 # 1. the pre-delete hooks of all charts that leave, whatever the pattern is, because the hooks may need any of their chart's objects;
 # 2. the ordinary objects;
 # 3. the post-delete hooks, which still need their release's Secret and its Namespace;
 # 4. the releases' Secrets, and the objects with data.
 prune_objects() {
-  local recorded leaving records entry rest
-  # The functions below share the variables in capitals. These four lists have entries:
-  # - WANTED: the objects that the manifests still have.
-  # - DONE: the entries that are dealt with, and leave the record.
-  # - RETAINED: the objects that stay for their resource policy.
-  # - STAYING: the objects that stay because MAY_DELETE does not permit the loss of their data.
-  local OWNER=$1 WANTED DONE='' RETAINED='' STAYING=''
-  # DEPENDENTS lists the cluster's objects with data, each with the UIDs of the objects whose deletion would also delete it.
-  # GOING lists the Namespaces and CRDs that will be deleted, and whose contents therefore need no permission of their own.
-  local DEPENDENTS GOING
-  # These titles are for the warnings at the end: the objects in STAYING, what MAY_DELETE lacks, and the objects without any owner.
-  local KEPT_TITLES='' UNPERMITTED_TITLES='' UNOWNED_TITLES=''
-  WANTED=$(object_lines "$2")
-  recorded=$(recorded_objects "$OWNER")
-  leaving=$(without_lines "$WANTED" <<<"$recorded" | tac)
-  run_uninstall_hooks "$OWNER" "$leaving" pre-delete
-  leaving=$(grep -E "${3:-.}" <<<"$leaving") || return 0
+  local owner=$1 uninstalls=${3:-} wanted recorded leaving records kind rest
+  SETTLED='' RETAINED='' UNPERMITTED='' KEPT_TITLES='' LACKING_TITLES='' UNOWNED_TITLES=''
+  wanted=$(object_lines "$2")
+  recorded=$(recorded_objects "$owner")
+  leaving=$(without_lines "$wanted" <<<"$recorded" | tac)
+  run_uninstall_hooks "$owner" "$uninstalls" "$leaving" pre-delete
+  leaving=$(grep -E "${4:-.}" <<<"$leaving") || return 0
   records=$(release_secrets_among <<<"$leaving")
   DEPENDENTS=$(data_objects_with_owner_uids)
-  GOING=$(leaving_namespaces_and_crds "$leaving") || exit
-  # `except` selects the leaving objects whose kind is not in DATA_KINDS. Below, `pick` selects the others, one kind after the other.
-  prune_each < <(except object kind "$DATA_KINDS" <<<"$leaving" | without_lines "$records")
-  run_uninstall_hooks "$OWNER" "$records" post-delete
-  prune_each < <(release_secrets_among <<<"$records" && for entry in $DATA_KINDS; do pick object line kind="$entry" <<<"$leaving"; done)
-  rest=$(without_lines "$DONE" <<<"$recorded")
-  [[ $rest == "$recorded" ]] || write_cluster_record "objects.$OWNER" "$rest"
-  warn_of_kept
+  GOING=$(leaving_namespaces_and_crds "$owner" "$wanted" "$leaving") || exit
+  prune_each "$owner" "$wanted" < <(except object kind "$DATA_KINDS" <<<"$leaving" | without_lines "$records")
+  run_uninstall_hooks "$owner" "$uninstalls" "$records" post-delete
+  prune_each "$owner" "$wanted" < <(release_secrets_among <<<"$records" &&
+    for kind in $DATA_KINDS; do pick object line kind="$kind" <<<"$leaving"; done)
+  rest=$(without_lines "$SETTLED" <<<"$recorded")
+  [[ $rest == "$recorded" ]] || write_cluster_record "objects.$owner" "$rest"
+  warn_of_kept "$owner"
 }
 
-# prune_each < ENTRIES: prunes the objects in this order. They share one time limit, which delete_object counts from PRUNE_BEGIN.
+# prune_each OWNER WANTED < ENTRIES: prunes the objects in this order. They share one time limit.
 prune_each() {
-  local entry PRUNE_BEGIN=$SECONDS
-  while read -r entry; do prune_object "$entry" </dev/null; done
+  local entry deadline=$((SECONDS + PRUNE_SECONDS))
+  while read -r entry; do prune_object "$1" "$2" "$entry" "$deadline" </dev/null; done
 }
 
 # without_lines EXCLUDED < LINES: prints the lines that are not among the excluded lines.
@@ -96,9 +99,9 @@ data_objects_with_owner_uids() {
     inputs | "\([.kind, .metadata.namespace, .metadata.name | values] | join("/")) \([.metadata | uids($levels)] | join(" "))"' <<<"$data"
 }
 
-# leaving_namespaces_and_crds ENTRIES: prints `Namespace/NAME` for each Namespace among the entries that will be deleted, and `KIND.GROUP`
-# for each such CRD. The permission for a Namespace covers the objects in it, and that for a CRD covers its custom resources. Those contents
-# are still deleted first, one by one, while their controllers run.
+# leaving_namespaces_and_crds OWNER WANTED ENTRIES: prints `Namespace/NAME` for each Namespace among the entries that will be deleted, and
+# `KIND.GROUP` for each such CRD. The permission for a Namespace covers the objects in it, and that for a CRD covers its custom resources.
+# Those contents are still deleted first, one by one, while their controllers run.
 leaving_namespaces_and_crds() {
   local entry found owner kind group namespace name retained
   while read -r entry; do
@@ -107,28 +110,28 @@ leaving_namespaces_and_crds() {
     found=$(find_object "$entry" </dev/null) || exit
     read -r _ owner _ _ kind group namespace name <<<"$found"
     # The Namespace or CRD stays if it is not this owner's, is still wanted, or contains a wanted or a retained object.
-    if [[ $owner != "$OWNER" ]] || is_wanted "$kind" "$group" "$namespace" "$name" || holds "$WANTED" "$kind" "$name"; then continue; fi
+    if [[ $owner != "$1" ]] || is_wanted "$2" "$kind" "$group" "$namespace" "$name" || holds "$2" "$kind" "$name"; then continue; fi
     # `retained` takes a request for each entry, so it is computed only once, and only if it is needed.
-    [[ -v retained ]] || retained=$(retained_among "$1" </dev/null) || exit
+    [[ -v retained ]] || retained=$(retained_among "$1" "$3" </dev/null) || exit
     if holds "$retained" "$kind" "$name"; then continue; fi
     if [[ $kind == Namespace ]]; then echo "$kind/$name"; else echo "$(kind_defined_by "$name").${name#*.}"; fi
-  done < <(among object kind 'Namespace CustomResourceDefinition' <<<"$1")
+  done < <(among object kind 'Namespace CustomResourceDefinition' <<<"$3")
 }
 
-# retained_among ENTRIES: prints the entries of the retained objects. Each is taken from the end of FOUND, and so has the API's spelling.
+# retained_among OWNER ENTRIES: prints the entries of the retained objects. Each is taken from the end of FOUND, and so has the API's spelling.
 retained_among() {
   local entry found
   while read -r entry; do
     found=$(find_object "$entry" </dev/null) || exit
-    if is_retained "$found"; then cut -d ' ' -f 5- <<<"$found"; fi
-  done <<<"$1"
+    if is_retained "$1" "$found"; then cut -d ' ' -f 5- <<<"$found"; fi
+  done <<<"$2"
 }
 
-# is_retained FOUND: succeeds if the object's resource policy keeps it, unless MAY_DELETE names this very object.
+# is_retained OWNER FOUND: succeeds if the object's resource policy keeps it, unless MAY_DELETE names this very object.
 is_retained() {
   local owner keeps entry
-  read -r _ owner _ keeps entry <<<"$1"
-  [[ $keeps == true && $owner == "$OWNER" ]] && ! grep -qxF -- "$(titles_of <<<"$entry")" <<<"${MAY_DELETE:-}"
+  read -r _ owner _ keeps entry <<<"$2"
+  [[ $keeps == true && $owner == "$1" ]] && ! grep -qxF -- "$(titles_of <<<"$entry")" <<<"${MAY_DELETE:-}"
 }
 
 # titles_of < ENTRIES: prints the title of each entry.
@@ -163,24 +166,24 @@ needs_permission() {
   [[ " $DATA_KINDS " == *" $type "* || ($type == *.* && $1 != "$TRAEFIK_CLASS") ]] && ! grep -qxF "$type" <<<"$GOING"
 }
 
-# prune_object ENTRY: deletes the object if that is allowed. A branch that returns early leaves the entry in the record, for a later run.
-# All other branches add the entry to DONE. The tests look at the object that the API returns, and not at the entry, because kubectl also
-# finds an object whose kind the entry spells differently.
+# prune_object OWNER WANTED ENTRY DEADLINE: deletes the object if that is allowed. A branch that returns early leaves the entry in the
+# record, for a later run. All other branches add the entry to SETTLED. The tests look at the object that the API returns, and not at the
+# entry, because kubectl also finds an object whose kind the entry spells differently.
 prune_object() {
-  local found uid owner waits kind group namespace name title unpermitted
-  found=$(find_object "$1") || exit
+  local wanted=$2 entry=$3 deadline=$4 found uid owner waits kind group namespace name title lacking
+  found=$(find_object "$entry") || exit
   read -r uid owner waits _ kind group namespace name <<<"$found"
   title=$(titles_of <<<"$kind $group $namespace $name")
-  if [[ -z $found ]] || is_wanted "$kind" "$group" "$namespace" "$name"; then
+  if [[ -z $found ]] || is_wanted "$wanted" "$kind" "$group" "$namespace" "$name"; then
     # The object is gone, or a manifest has it under another spelling. Only the entry leaves the record.
     :
-  elif [[ $owner != "$OWNER" ]]; then
+  elif [[ $owner != "$1" ]]; then
     # The object is not this owner's, so it stays. Only an object without any owner gets a warning.
     [[ $owner != - ]] || UNOWNED_TITLES+=", $title"
-  elif holds "$WANTED" "$kind" "$name"; then
+  elif holds "$wanted" "$kind" "$name"; then
     warn "kept $title: it has left its manifest, but objects that need it have not" "put it back, or remove these, too"
     return
-  elif is_retained "$found"; then
+  elif is_retained "$1" "$found"; then
     note "keeping $title for its resource policy"
     RETAINED+="$kind $group $namespace $name"$'\n'
     return
@@ -189,17 +192,17 @@ prune_object() {
       "to delete it, first delete these objects with kubectl; to keep it without this warning, remove its annotation $OWNER_ANNOTATION"
     return
   else
-    unpermitted=$(missing_permissions "$title" "$uid" "$namespace")
+    lacking=$(missing_permissions "$title" "$uid" "$namespace")
     # A Namespace or a CRD also stays if an object in it has stayed for its data.
-    if [[ -n $unpermitted ]] || holds "$STAYING" "$kind" "$name"; then
+    if [[ -n $lacking ]] || holds "$UNPERMITTED" "$kind" "$name"; then
       KEPT_TITLES+=", $title"
-      UNPERMITTED_TITLES+=$unpermitted$'\n'
-      STAYING+="$kind $group $namespace $name"$'\n'
+      LACKING_TITLES+=$lacking$'\n'
+      UNPERMITTED+="$kind $group $namespace $name"$'\n'
       return
     fi
-    delete_object "$1" "$title" "$waits"
+    delete_object "$entry" "$title" "$waits" "$deadline"
   fi
-  DONE+=$1$'\n'
+  SETTLED+=$entry$'\n'
 }
 
 # on_object get|delete ENTRY OPTIONS...: runs kubectl on the object. It names no API version, because the manifest's may be gone by now.
@@ -213,23 +216,18 @@ on_object() {
 # find_object ENTRY: prints `UID OWNER WAITS KEEPS ENTRY`, or nothing if the object or its kind does not exist.
 # - OWNER is the value of our annotation, or `-` if that is missing or is no plain word.
 # - WAITS is true if the deletion will take time, and KEEPS if the resource policy is `keep`.
-# OBJECT_FUNCTIONS (manifests.sh) defines jq's `owner` and `installed_entry`. kubectl's error goes to the file $ANSWER. An unknown kind or
-# an impossible name counts as missing, and any other error ends the step.
+# An unknown kind or an impossible name counts as missing, and any other error ends the step.
 find_object() {
-  on_object get "$1" -o json 2>"$ANSWER" | jq -r "$OBJECT_FUNCTIONS"'
-    (owner // "" | capture("^(?<word>[a-z-]+)$").word // "-") as $owner
-    | (.metadata.finalizers != null or .kind == "Namespace") as $waits
-    | (.metadata.annotations["'$KEEP_POLICY'"] // "" | test("^\\s*keep\\s*$"; "i")) as $keeps
-    | "\(.metadata.uid) \($owner) \($waits) \($keeps) \(installed_entry)"' ||
-    grep -qE "doesn't have a resource type|no matches for|may not (contain|be)" "$ANSWER" ||
-    die "cannot read the object $1: $(tail -n 1 "$ANSWER")" "$RUN_AGAIN when the API serves it"
+  on_object get "$1" -o json 2>"$ERROR_FILE" | jq -r --arg policy "$KEEP_POLICY" "$JQ_MANIFESTS"' pruning_line($policy)' ||
+    grep -qE "doesn't have a resource type|no matches for|may not (contain|be)" "$ERROR_FILE" ||
+    die "cannot read the object $1: $(tail -n 1 "$ERROR_FILE")" "$RUN_AGAIN when the API serves it"
 }
 
-# is_wanted KIND GROUP NAMESPACE NAME: succeeds if a manifest still has the object. For a cluster-wide object, the namespace is ignored.
+# is_wanted WANTED KIND GROUP NAMESPACE NAME: succeeds if WANTED has the object. For a cluster-wide object, the namespace is ignored.
 is_wanted() {
-  local conditions=(kind="$1" group="$2" name="$4")
-  [[ $3 == - ]] || conditions+=(namespace="$3")
-  [[ -n $(pick object line "${conditions[@]}" <<<"$WANTED") ]]
+  local conditions=(kind="$2" group="$3" name="$5")
+  [[ $4 == - ]] || conditions+=(namespace="$4")
+  [[ -n $(pick object line "${conditions[@]}" <<<"$1") ]]
 }
 
 # holds ENTRIES KIND NAME: succeeds if KIND and NAME are a Namespace or a CRD whose deletion would also delete one of the entries.
@@ -257,11 +255,12 @@ kind_defined_by() {
   kube get CustomResourceDefinition "$1" -o 'jsonpath={.spec.names.kind}' </dev/null || die "cannot read the CustomResourceDefinition $1"
 }
 
-# delete_object ENTRY TITLE WAITS: deletes the object. Kubernetes finishes a deletion by itself, so a deletion that hangs is only a warning.
+# delete_object ENTRY TITLE WAITS DEADLINE: deletes the object, and waits for that until SECONDS reaches DEADLINE. Kubernetes finishes a
+# deletion by itself, so a deletion that hangs is only a warning.
 delete_object() {
   note "pruning $2"
   run_or_die "$2 has left its manifest, and cannot be deleted" "delete it with kubectl, then $RUN_AGAIN" on_object delete "$1" --wait=false
-  [[ $3 == false ]] || wait_until $((PRUNE_BEGIN + PRUNE_SECONDS - SECONDS)) "the deletion of $2" is_deleted "$1" ||
+  [[ $3 == false ]] || wait_until $(($(as_number "$4") - SECONDS)) "the deletion of $2" is_deleted "$1" ||
     warn "$2 is still being deleted" "\`kubectl describe\` shows its finalizers; a Namespace also waits for every APIService that is down"
 }
 
@@ -270,10 +269,10 @@ is_deleted() {
   found=$(on_object get "$1" -o name) && [[ -z $found ]]
 }
 
-# warn_of_kept: warns of the objects that have left the manifests, but still exist. `addonsMayDelete` only applies to the owner `addons`.
+# warn_of_kept OWNER: warns of the objects that have left the manifests, but still exist. `addonsMayDelete` only applies to the owner `addons`.
 warn_of_kept() {
   local how="use kubectl"
-  [[ $OWNER != addons ]] || how="set addonsMayDelete: [$(awk 'NF && !seen[$0]++' <<<"$UNPERMITTED_TITLES" | paste -sd , | sed 's/,/, /g')]"
+  [[ $1 != addons ]] || how="set addonsMayDelete: [$(awk 'NF && !seen[$0]++' <<<"$LACKING_TITLES" | paste -sd , | sed 's/,/, /g')]"
   [[ -z $KEPT_TITLES ]] || warn "no longer in a manifest, and kept because data would be lost: ${KEPT_TITLES#, }" \
     "to delete them with their data, $how; to keep one without this warning, remove its annotation $OWNER_ANNOTATION"
   [[ -z $UNOWNED_TITLES ]] || warn "no longer in a manifest, and left as they are because kubeadm-ha does not own them: ${UNOWNED_TITLES#, }" \

@@ -1,6 +1,6 @@
 # Sends requests to the API with curl, because starting kubectl takes several times as long as a whole request. That matters where a step
 # makes many requests: a node's turn (turns/turn.sh) makes twenty.
-# Uses api/kube.sh (ADMIN_CONF, embedded, kube), lib/lib.sh (PKI), lib/paths.sh (KUBELET_CERTIFICATE, KUBELET_CONF).
+# Uses api/kube.sh (ADMIN_CONF, embedded, kube, with_final_errors), lib/lib.sh (PKI), lib/paths.sh (KUBELET_CERTIFICATE, KUBELET_CONF).
 
 # curl_api PATH CURL-OPTION...: sends a request with the kubeconfig that `kube` uses. curl gets the key through a pipe, or from the
 # kubelet's file.
@@ -31,7 +31,6 @@ api_get() {
 
 # patch_node NODE PATCH: applies a merge patch. If curl fails, kubectl repeats the request, but does not wait for an API server.
 patch_node() {
-  # FINAL_ERRORS is the pattern of errors that `kube` does not retry, and `.` matches them all.
   quick_request "/api/v1/nodes/$1?fieldManager=kubectl-patch" -X PATCH -H 'Content-Type: application/merge-patch+json' --data-raw "$2" >/dev/null ||
-    FINAL_ERRORS=. kube patch node "$1" --type merge -p "$2"
+    with_final_errors . kube patch node "$1" --type merge -p "$2"
 }

@@ -29,7 +29,7 @@ create_cluster_record() {
 record_adopted_cluster() {
   local id
   id=$(recorded_id)
-  # An existing record is kept, unless it is from kubeadm-ha 0.1.0, whose records have another format. is_former_id recognizes their ids.
+  # An existing record is kept, unless it is from kubeadm-ha 0.1.0, whose records have another format.
   [[ -z $id ]] || is_former_id "$id" || return 0
   create_cluster_record "$(kubeadm version -o short)" --from-literal=adopted=yes
 }

@@ -11,6 +11,10 @@ export KUBECACHEDIR=/run/kubeadm-ha/kubectl
 # This pattern matches the errors of API servers that are starting or stopping, and of load balancers in front of them. nginx has no health
 # check that would keep requests away from such a server. `orbidden` matches both Forbidden and forbidden.
 UNREADY='orbidden|authorized|credentials|unable to handle|was refused|reset by|EOF|GOAWAY|handshake'
+# Errors that match this pattern are not retried, even if they match UNREADY too. See with_final_errors.
+FINAL_ERRORS='^$'
+# A scratch file for the errors of a request, where a variable cannot take them.
+ERROR_FILE=/run/kubeadm-ha/answer
 
 # retry_api COMMAND...: repeats the command while it fails because an API server is not ready, for up to 20 s from its first failure.
 # A starting API server refuses all requests until it has loaded its RBAC roles. Two other remedies do not work. After a wait for /readyz,
@@ -22,8 +26,7 @@ retry_api() {
   # The command's output passes through, by way of descriptor 3, and `said` only gets its errors.
   until { said=$("$@" 2>&1 >&3 <<<"$input"); } 3>&1; do
     begin=${begin:-$SECONDS}
-    # A caller may set FINAL_ERRORS to a pattern of errors that must not be retried.
-    if [[ ! $said =~ $UNREADY || $said =~ ${FINAL_ERRORS:-^$} ]] || ((SECONDS - begin >= 20)); then
+    if [[ ! $said =~ $UNREADY || $said =~ $FINAL_ERRORS ]] || ((SECONDS - begin >= 20)); then
       printf '%s\n' "$said" >&2
       return 1
     fi
@@ -33,14 +36,32 @@ retry_api() {
   [[ -z $said ]] || printf '%s\n' "$said" >&2
 }
 
+# with_final_errors PATTERN COMMAND...: runs the command, whose requests are not retried after an error that matches.
+with_final_errors() {
+  local FINAL_ERRORS=$1
+  "${@:2}"
+}
+
+# without_retrying_forbidden COMMAND...: runs a command that asks whether something is forbidden. Any other error of UNREADY is still
+# retried, also if it comes together with such an answer.
+without_retrying_forbidden() {
+  local UNREADY=${UNREADY/orbidden|/}
+  "$@"
+}
+
 # kube ARGUMENTS...: runs kubectl with this host's credential. components/render/kubernetes/addonParameters.ts grants a kubelet's further rights.
 kube() {
   retry_api kubectl --kubeconfig "${ADMIN_CONF:-$KUBELET_CONF}" --request-timeout=20s "$@"
 }
 
-# api_answers HOST:PORT PATH [CURL-OPTION...]: succeeds if an API server with this cluster's CA answers with the status 200 within API_SECONDS.
+# api_answers HOST:PORT PATH [CURL-OPTION...]: succeeds if an API server with this cluster's CA answers with the status 200.
 api_answers() {
-  [[ $(curl -s -o /dev/null -m "${API_SECONDS:-3}" -w '%{http_code}' --cacert "$PKI/ca.crt" "${@:3}" "https://$1$2") == 200 ]]
+  api_answers_with_ca "$PKI/ca.crt" "$@"
+}
+
+# api_answers_with_ca CA-FILE HOST:PORT PATH [CURL-OPTION...]: does the same with this CA. The option `-m SECONDS` sets another time limit.
+api_answers_with_ca() {
+  [[ $(curl -s -o /dev/null -m "${API_SECONDS:-3}" -w '%{http_code}' --cacert "$1" "${@:4}" "https://$2$3") == 200 ]]
 }
 
 # embedded certificate|key KUBECONFIG: prints the client certificate or the key that is embedded in the kubeconfig.

@@ -3,6 +3,9 @@
 # Uses api/api-requests.sh (quick_request), api/kube.sh (kube), lib/commands.sh (RUN_AGAIN, cannot_check), lib/lib.sh (LOG, as_number, die).
 # Uses lib/wait.sh (wait_until).
 
+# The lease whose renewal wait_for_own_lease awaits.
+AWAITED_LEASE=''
+
 # lease_of NODE: prints when the node's kubelet last renewed its lease, and for how many seconds the lease holds. Without a lease it prints
 # nothing.
 lease_of() {
@@ -28,8 +31,10 @@ wait_for_lease_renewal() {
 # renew_own_lease: renews this node's lease in the kubelet's place, and never fails. With `failover: fast`, a node counts as dead if its
 # kubelet is silent for a quarter of a minute.
 renew_own_lease() {
+  local patch
+  patch=$(jq -nc --arg now "$(date -u +%FT%T).000000Z" '{spec: {renewTime: $now}}') || return 0
   quick_request "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/$HOST_NAME" -X PATCH \
-    -H 'Content-Type: application/merge-patch+json' --data-raw "{\"spec\":{\"renewTime\":\"$(date -u +%FT%T).000000Z\"}}" >/dev/null || true
+    -H 'Content-Type: application/merge-patch+json' --data-raw "$patch" >/dev/null || true
 }
 
 # kubelet_runs NODE LEASE: works like wait_for_lease_renewal, but tells a dead kubelet from an API that does not answer. If no renewal
@@ -59,15 +64,15 @@ own_lease() {
 
 # wait_for_own_lease SECONDS LEASE: waits until this node's kubelet has renewed its lease. LEASE is an earlier output of own_lease.
 wait_for_own_lease() {
-  local before=$2
+  AWAITED_LEASE=$2
   wait_until "$1" "the kubelet" own_lease_was_renewed
 }
 
-# own_lease_was_renewed: succeeds if this node's lease differs from `before`, the variable of wait_for_own_lease. If `before` is `unknown`,
-# it is first set to the present lease. Otherwise even the lease of a dead kubelet would differ from that word.
+# own_lease_was_renewed: succeeds if this node's lease differs from AWAITED_LEASE. If that is `unknown`, it is first set to the present
+# lease. Otherwise even the lease of a dead kubelet would differ from that word.
 own_lease_was_renewed() {
-  [[ $before != unknown ]] || before=$(own_lease)
-  [[ $before != unknown ]] && lease_was_renewed "$HOST_NAME" "$before"
+  [[ $AWAITED_LEASE != unknown ]] || AWAITED_LEASE=$(own_lease)
+  [[ $AWAITED_LEASE != unknown ]] && lease_was_renewed "$HOST_NAME" "$AWAITED_LEASE"
 }
 
 # node_ready NODE: succeeds if the Node is Ready, which is still so for a while after a host has lost power.

@@ -1,6 +1,5 @@
 # Fetches several lists of the API at the same time, with curl, which starts much faster than kubectl.
 # Uses api/kube.sh (ADMIN_CONF, embedded), lib/lib.sh (LOG, PKI).
-# Reads the parameters READ_SECONDS.
 
 # read_lists READING FILTER PATH...: fetches these lists of the API, and prints what jq's FILTER makes of all their items. READING is the
 # reading's name, such as `nodes`. Several calls share one jq, so the printing is deferred: each call only starts its requests, and adds

@@ -1,18 +1,16 @@
 # Reads the kubelets' requests for serving certificates (CertificateSigningRequests), which every node may do.
 # control-plane/serving-approval.sh approves them.
-# Uses api/kube.sh (kube), lib/lib.sh (LOG), lib/paths.sh (KUBELET_CONFIG_FILE).
+# Uses api/kube.sh (kube), api/serving-requests.jq (JQ_SERVING_REQUESTS), lib/lib.sh (LOG), lib/paths.sh (KUBELET_CONFIG_FILE).
 
 SIGNING_REQUESTS=/apis/certificates.k8s.io/v1/certificatesigningrequests
 SERVING_REQUESTS="$SIGNING_REQUESTS?fieldSelector=spec.signerName%3Dkubernetes.io/kubelet-serving"
 # This annotation says why a request was not approved (serving-approval.sh).
 OBJECTION_KEY=kubeadm-ha/not-approved
-# This jq filter selects the requests that nobody has answered, and for which a kubelet may still wait. A kubelet gives up a request after
-# 15 minutes, and makes another. 960 seconds are those 15 minutes and one more.
-STILL_WAITING='select((.status.conditions // []) == [] and now - (.metadata.creationTimestamp | fromdate) < 960)'
+STILL_WAITING="$JQ_SERVING_REQUESTS still_waiting"
 
 # waiting_requests: prints a line of JSON for each request that nobody has answered.
 waiting_requests() {
-  kube get --raw "$SERVING_REQUESTS" | TZ=UTC jq -c ".items[] | $STILL_WAITING"
+  kube get --raw "$SERVING_REQUESTS" | TZ=UTC jq -c "$JQ_SERVING_REQUESTS"' .items[] | still_waiting'
 }
 
 # pending_certificate_hint NODE: prints an addition for the error "the kubelet is not reached", if it still waits for its certificate.

@@ -3,9 +3,6 @@
 
 # The name of the DaemonSet, and the label `app` of everything that the cluster's smoke test creates.
 PROBE=kubeadm-ha-verify
-# The labels that Kubernetes recommends, which policies often demand, written as the members of an object in JSON.
-PROBE_LABELS='"app.kubernetes.io/name": "'$PROBE'", "app.kubernetes.io/instance": "'$PROBE'", "app.kubernetes.io/version": "1",
-  "app.kubernetes.io/component": "test", "app.kubernetes.io/part-of": "kubeadm-ha", "app.kubernetes.io/managed-by": "kubeadm-ha"'
 
 # The variants of a test pod's `resources`. They are tried in this order, until admission accepts one.
 # - `limits` sets limits and requests nothing, so the pod fits on a full node. The limits leave room for runc, which starts the container.
@@ -42,10 +39,18 @@ probe_pod() {
         "capabilities": {"drop": ["ALL"]}}}]}\n' "$1" "$resources" "$never" "$readiness"
 }
 
-# probe_labels [RUN]: prints the labels of the test objects. RUN is an id of this smoke test. As the label `run`, it tells the pods from
-# those of an earlier test, which may still be terminating.
+# probe_labels [RUN]: prints the labels of the test objects, among them those that Kubernetes recommends, which policies often demand.
+# RUN is an id of this smoke test. As the label `run`, it tells the pods from those of an earlier test, which may still be terminating.
 probe_labels() {
-  printf '{"app": "%s", %s%s}' "$PROBE" "${1:+\"run\": \"$1\", }" "$PROBE_LABELS"
+  printf '{"app": "%s", %s"app.kubernetes.io/name": "%s", "app.kubernetes.io/instance": "%s", "app.kubernetes.io/version": "1",
+    "app.kubernetes.io/component": "test", "app.kubernetes.io/part-of": "kubeadm-ha", "app.kubernetes.io/managed-by": "kubeadm-ha"}' \
+    "$PROBE" "${1:+\"run\": \"$1\", }" "$PROBE" "$PROBE"
+}
+
+# single_probe RUN POD-SPEC: prints a test pod without a controller.
+single_probe() {
+  printf '{"apiVersion": "v1", "kind": "Pod", "metadata": {"generateName": "%s-", "labels": %s}, "spec": %s}\n' \
+    "$PROBE" "$(probe_labels "$1")" "$2"
 }
 
 # probe_daemon RUN POD-SPEC: prints the DaemonSet of the test pods.

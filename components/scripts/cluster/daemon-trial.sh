@@ -1,25 +1,25 @@
 # Tries new settings of kube-proxy or the pod network on this node as a canary, before the other nodes get them. Kubernetes alone would roll
 # a DaemonSet out from node to node as soon as a pod has started, even if that pod breaks the network.
-# An argument OBJECTS has Kubernetes objects in JSON, a line each. HAS_SECRETS is `yes` if they come from a chart with secret values.
-# `fault TEXT` stores the text in FAULT, and fails. `pick daemon-pod COLUMNS CONDITION` selects from the lines of daemon_pods_on_this_node.
+# An argument OBJECTS has Kubernetes objects in JSON, a line each.
 # Uses addons/fields.sh (apply_fields), addons/manifests.sh (HAS_SECRETS, censor_chart_errors, manifest_fails, parse_manifest).
-# Uses api/kube.sh (kube), lib/commands.sh (RUN_AGAIN, attempt, run_logged), lib/fault.sh (FAULT, fault), lib/files.sh (write_if_changed).
-# Uses lib/lib.sh (LOG, STATE, die, not_checked, note), lib/records.sh (JQ_COLUMNS, pick), lib/wait.sh (wait_until).
-# Uses smoke-test/cluster-smoke-test.sh (ANSWER, CHECK_SECONDS, await_hold_seconds, smoke_test_cluster).
-# Uses smoke-test/test-pods.sh (remove_probes), smoke-test/user-policies.sh (SKIPPED_CHECKS, skipped_checks, warn_of_skipped_checks).
+# Uses api/kube.sh (ERROR_FILE, kube), cluster/daemon-trial.jq (JQ_DAEMON_TRIAL), lib/commands.sh (RUN_AGAIN, attempt, run_logged).
+# Uses lib/fault.sh (FAULT, fault), lib/files.sh (write_if_changed), lib/lib.sh (LOG, STATE, as_number, die, not_checked, note).
+# Uses lib/records.sh (JQ_COLUMNS, pick), lib/wait.sh (wait_until).
+# Uses smoke-test/check-results.sh (has_only_skipped, skipped_checks, warn_of_skipped_checks).
+# Uses smoke-test/check-runner.sh (CHECK_SECONDS, await_steady_seconds, with_shorter_waits).
+# Uses smoke-test/cluster-smoke-test.sh (smoke_test_cluster), smoke-test/test-pods.sh (remove_probes).
 
 # try_on_this_node NAME SETTING MANIFEST: runs the trial if the manifest changes existing DaemonSets or their ConfigMaps. The other nodes
 # keep their pods until the caller applies the manifest. If this node does not work, the previous settings are put back, and the step ends.
 # Its message names what was tried (NAME, such as `kube-proxy`), and the SETTING of the stack file that the user must correct.
 try_on_this_node() {
   local file=$STATE/former-$1.json objects former applied worked_before=yes skipped_before
-  # ANSWER is a scratch file for error messages.
-  objects=$(parse_manifest "$3" 2>"$ANSWER" | jq -c '.items[]? // .') ||
-    die "the manifest of $1 cannot be read: $(tail -n 1 "$ANSWER")" "correct $2 in the stack file, then $RUN_AGAIN"
+  objects=$(parse_manifest "$3" 2>"$ERROR_FILE" | jq -c '.items[]? // .') ||
+    die "the manifest of $1 cannot be read: $(tail -n 1 "$ERROR_FILE")" "correct $2 in the stack file, then $RUN_AGAIN"
   # After an interrupted run the cluster has the new settings, and the file has the previous ones.
   if [[ -f $file ]]; then former=$(<"$file"); else former=$(installed_settings "$objects"); fi
   # At the first installation there is no DaemonSet, and so nothing that a trial could protect.
-  [[ $former == *'"kind":"DaemonSet"'* ]] || return 0
+  [[ -n $(daemon_sets_among "$former") ]] || return 0
   write_if_changed "$file" 0600 "$former"
   # With the strategy OnDelete, Kubernetes replaces no pod by itself, so only the pods that are deleted here get the new settings.
   apply_settings "$(jq -c 'if .kind == "DaemonSet" then .spec.updateStrategy = {type: "OnDelete"} else . end' <<<"$objects")"
@@ -28,7 +28,7 @@ try_on_this_node() {
     note "trying the new settings of $1 on this node"
     # A first smoke test, limited to this node, shows whether the network works with the old pods. If not, the new pods need not pass the
     # test either: the change may be meant to repair the network, and one repaired node is not enough to pass.
-    CHECK_SECONDS=30 smoke_test_cluster "$HOST_NAME" "$HOST_NAME" || worked_before=no
+    with_shorter_waits 30 smoke_test_cluster "$HOST_NAME" "$HOST_NAME" || worked_before=no
     skipped_before=$(skipped_checks)
     restart_daemons "$applied" || roll_back_daemons_and_die "$1" "$2" "$former" "$file"
     if [[ $worked_before == yes ]]; then
@@ -38,7 +38,6 @@ try_on_this_node() {
       not_checked "whether pods reach each other with the new settings of $1, because they did not before the change" \
         "see the smoke test at the end of this run"
     fi
-    # This deletes the smoke test's pods.
     remove_probes
   fi
   rm -f "$file"
@@ -57,11 +56,8 @@ apply_settings() {
 # passes_same_checks SKIPPED-BEFORE: runs the cluster's smoke test from this node. The test skips checks that a user's policy seems to
 # prevent. If it skips a check that is not in SKIPPED-BEFORE, this function fails: that check passed before, so no policy is to blame.
 passes_same_checks() {
-  local check
   smoke_test_cluster "$HOST_NAME" "$HOST_NAME" || return 1
-  for check in $(skipped_checks); do
-    grep -qxF "$check" <<<"$1" || fault "this passed before the change: ${SKIPPED_CHECKS[$check]}" || return 1
-  done
+  has_only_skipped "$1" || fault "this passed before the change: $FAULT"
 }
 
 # installed_settings OBJECTS: prints the DaemonSets and ConfigMaps among the objects as the cluster has them, a line each.
@@ -79,51 +75,44 @@ parts_for_pods() {
 
 # restart_daemons OBJECTS: replaces the DaemonSets' pods on this node, and succeeds if the new pods stay up.
 restart_daemons() {
-  end_daemons "$1" || fault "its pods were not checked, because the API does not list them" || return 1
-  # The wait also ends when a pod has crashed, so daemons_run must confirm the start. await_hold_seconds then waits ten seconds, and
-  # daemons_run checks that the pods have stayed up.
-  wait_until "$CHECK_SECONDS" "the new pods" daemons_have_started "$1" && daemons_run "$1" || fault "$(daemon_error "$1")" || return 1
-  await_hold_seconds "$SECONDS"
-  daemons_run "$1" || fault "$(daemon_error "$1")"
-}
-
-# end_daemons OBJECTS: deletes the DaemonSets' pods on this node, and sets ENDED_DAEMONS to their number.
-end_daemons() {
-  local pods namespace pod
-  ENDED_DAEMONS=0
-  pods=$(daemon_pods_on_this_node "$1") || return 1
-  # The loop reads the namespace and name of each pod in `pods`.
+  local pods namespace pod count=0
+  pods=$(daemon_pods_on_this_node "$1") || fault "its pods were not checked, because the API does not list them" || return 1
   while read -r namespace pod; do
     [[ -n $pod ]] || continue
     attempt kube -n "$namespace" delete pod "$pod" --ignore-not-found --timeout=120s
-    ENDED_DAEMONS=$((ENDED_DAEMONS + 1))
+    count=$((count + 1))
   done <<<"$(pick daemon-pod 'namespace pod' <<<"$pods")"
+  # The wait also ends when a pod has crashed, so daemons_run must confirm the start.
+  wait_until "$CHECK_SECONDS" "the new pods" daemons_have_started "$1" "$count" && daemons_run "$1" "$count" ||
+    fault "$(daemon_error "$1")" || return 1
+  await_steady_seconds "$SECONDS"
+  daemons_run "$1" "$count" || fault "$(daemon_error "$1")"
 }
 
-# daemon_pods_on_this_node OBJECTS: prints `NAMESPACE POD CONDITION` for each of the DaemonSets' pods on this node. The condition is
-# `ready`, or says why the pod is not. A pod that had to be started again does not count as ready.
+# daemon_sets_among OBJECTS: prints NAMESPACE/NAME of each DaemonSet.
+daemon_sets_among() {
+  jq -r 'select(.kind == "DaemonSet") | "\(.metadata.namespace)/\(.metadata.name)"' <<<"$1"
+}
+
+# daemon_pods_on_this_node OBJECTS: prints `NAMESPACE POD CONDITION` for each of the DaemonSets' pods on this node.
 daemon_pods_on_this_node() {
   kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json |
-    jq -r --arg daemons "$(jq -r 'select(.kind == "DaemonSet") | "\(.metadata.namespace)/\(.metadata.name)"' <<<"$1")" "$JQ_COLUMNS"'.items[]
-    | select("\(.metadata.namespace)/\(.metadata.ownerReferences[0].name)" | IN($daemons | splits("\n")))
-    | select(.metadata.deletionTimestamp | not)
-    | [(.status.initContainerStatuses, .status.containerStatuses)[]?] as $containers
-    | "\(.metadata.namespace) \(.metadata.name) " + (if any($containers[]; .restartCount > 0) then "does not stay up"
-      elif any(.status.conditions[]?; .type == "Ready" and .status == "True") then "ready"
-      else "is not ready \([$containers[].state.waiting.message | values] | first // "" | as_line)" end)'
+    jq -r --arg daemons "$(daemon_sets_among "$1")" "$JQ_COLUMNS$JQ_DAEMON_TRIAL"' .items[] | select(.metadata.deletionTimestamp | not)
+      | select("\(.metadata.namespace)/\(.metadata.ownerReferences[0].name)" | IN($daemons | splits("\n")))
+      | "\(.metadata.namespace) \(.metadata.name) \(trial_condition | as_line)"'
 }
 
-# daemons_have_started OBJECTS: succeeds when the new pods run, or when one of them has crashed.
+# daemons_have_started OBJECTS COUNT: succeeds when the new pods run, or when one of them has crashed.
 daemons_have_started() {
-  daemons_run "$1" || [[ $(daemon_pods_on_this_node "$1") == *"does not stay up"* ]]
+  daemons_run "$1" "$2" || [[ $(daemon_pods_on_this_node "$1") == *"does not stay up"* ]]
 }
 
-# daemons_run OBJECTS: succeeds if the DaemonSets' pods on this node are all ready, and are at least as many as end_daemons has deleted.
-# That number may be 0, because a DaemonSet may be for other nodes only.
+# daemons_run OBJECTS COUNT: succeeds if the DaemonSets have at least COUNT pods on this node, and all are ready. COUNT may be 0, because
+# a DaemonSet may be for other nodes only.
 daemons_run() {
   local pods
   pods=$(daemon_pods_on_this_node "$1") && [[ -z $(pick daemon-pod pod condition!=ready <<<"$pods") ]] &&
-    (($(pick daemon-pod pod <<<"$pods" | wc -l) >= ENDED_DAEMONS))
+    (($(pick daemon-pod pod <<<"$pods" | wc -l) >= $(as_number "$2")))
 }
 
 # daemon_error OBJECTS: describes the first pod that does not work, or else any of them, with the last error in its log.

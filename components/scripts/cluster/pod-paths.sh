@@ -3,7 +3,6 @@
 # the pod network gives each node itself. flannel with VXLAN and Cilium have such addresses.
 # Files on this host tell which pod network runs. A Node's annotations would not do, because those of an earlier network stay there.
 # Uses api/read-lists.sh (read_lists), lib/lib.sh (LOG), lib/records.sh (JQ_COLUMNS).
-# Reads the parameters READ_SECONDS.
 
 runs_flannel() {
   [[ -f /run/flannel/subnet.env || -e /sys/class/net/flannel.1 ]]

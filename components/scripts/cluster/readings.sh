@@ -8,7 +8,6 @@
 # Uses api/serving-requests.sh (SERVING_REQUESTS), cluster/pod-paths.sh (reach_pods, runs_flannel).
 # Uses control-plane/serving-approval.sh (approves_kubelets), lib/lib.sh (LOG, PKI), lib/ports.sh (tcp_open), lib/records.sh (JQ_COLUMNS).
 # Uses network/pod-networks.sh (NETWORK_POD_LISTS), turns/survey.jq (JQ_SURVEY).
-# Reads the parameters READ_SECONDS.
 
 # read_nodes: prints the nodes. Only this request goes through the load balancer, so an answer shows that clients can reach the API.
 # With flannel, a second reading says whose pods this host can reach. For that, reach_pods gets each node's end of flannel's tunnel, which

@@ -1,6 +1,6 @@
 # A small HTTPS client for image registries, with which steps try logins and look for images. It uses openssl, because a host that is not
 # prepared yet may have no curl. A registry's login reaches openssl on standard input, never as an argument. No redirect is followed.
-# Uses lib/lib.sh (as_number), smoke-test/cluster-smoke-test.sh (ANSWER).
+# Uses lib/lib.sh (as_number).
 
 # ask_registry URL CA [AUTHORIZATION [HEADER]]: sends a GET request. It sets ANSWER to the whole response, and STATUS to the HTTP status, or
 # to nothing if no server has answered. CA is the text of certificates that are trusted besides the host's own, and may be empty.

@@ -1,25 +1,25 @@
 # The smoke test of a control plane node whose static pods an update has replaced. The pods must serve and stay up, and the cluster must be
-# able to create and place (schedule) a pod through this API server. A failed check sets FAILED to the component, and FAULT to its error.
-# `fault TEXT` sets FAULT and always fails, so `CHECK || fault TEXT || return 1` returns if the check fails.
+# able to create and place (schedule) a pod through this API server.
 # Uses api/leases.sh (own_lease, wait_for_own_lease), control-plane/failover-server.sh (CHOSEN_SERVER_FILE).
 # Uses control-plane/static-pod-rollback.sh (failing_static_pod, last_error, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (running_containers, static_pods, works), host/service-errors.sh (kubelet_error).
-# Uses lib/fault.sh (FAULT, fault), lib/paths.sh (KUBELET_CONF), lib/wait.sh (wait_until).
-# Uses smoke-test/cluster-smoke-test.sh (CHECK_SECONDS, await_hold_seconds, skip_pod_checks_if_refused, through_api_server).
-# Uses smoke-test/kubelet-smoke-test.sh (check_kubelets_answer), smoke-test/test-pods.sh (check_pods_are_placed, remove_probes).
-# Uses smoke-test/user-policies.sh (REFUSAL).
+# Uses lib/fault.sh (FAULT, fault), lib/paths.sh (KUBELET_CONF), lib/wait.sh (wait_until), smoke-test/check-results.sh (was_skipped).
+# Uses smoke-test/check-runner.sh (await_steady_seconds, with_api_server, with_shorter_waits).
+# Uses smoke-test/kubelet-smoke-test.sh (check_kubelets_answer).
+# Uses smoke-test/test-pods.sh (check_pods_are_placed, component_to_blame, remove_probes, skip_pod_checks_if_refused).
 
 # Whether the cluster created and placed a pod before the change. If not, the smoke test does not demand it afterwards: the change may be a
 # repair, and one repaired control plane node may not be enough.
 PLACED_PODS_BEFORE=yes
 # Whether the API's admission control accepted the test pods before the change. If it did, a refusal afterwards comes from the new settings.
 ADMITTED_BEFORE=no
+# The static pod that is to blame if the smoke test has failed.
+FAILED=''
 
 # check_control_plane_before_change: sets PLACED_PODS_BEFORE and ADMITTED_BEFORE.
 check_control_plane_before_change() {
-  # `works` runs a static pod's health check. CHECK_SECONDS limits each wait. A check sets REFUSAL if admission has refused the test pods.
-  if ! { works kube-apiserver && CHECK_SECONDS=30 control_plane_places_pods; }; then PLACED_PODS_BEFORE=no; fi
-  [[ -n $REFUSAL ]] || ADMITTED_BEFORE=yes
+  if ! { works kube-apiserver && with_shorter_waits 30 control_plane_places_pods; }; then PLACED_PODS_BEFORE=no; fi
+  was_skipped pods || ADMITTED_BEFORE=yes
 }
 
 # smoke_test_control_plane: runs the smoke test. If a container restarts during the test, the test runs a second time, because the restart
@@ -36,7 +36,7 @@ smoke_test_control_plane() {
     if [[ $PLACED_PODS_BEFORE == yes ]]; then check_control_plane_serves || return 1; fi
     # No container may change within ten seconds of `begin`. FAILED becomes the first pod whose container has changed or is missing.
     # `NF > 1` drops the pods without a container from the new list, so that they never count as unchanged.
-    await_hold_seconds "$begin"
+    await_steady_seconds "$begin"
     FAILED=$(grep -vxF "$(static_containers | awk 'NF > 1')" <<<"$containers_before" | awk '{ print $1; exit }') || true
     [[ -n $FAILED ]] || return 0
   done
@@ -48,7 +48,11 @@ smoke_test_control_plane() {
 check_control_plane_serves() {
   local lease
   lease=$(own_lease)
-  control_plane_places_pods || fault "$FAULT; $(last_error "$FAILED")" || return 1
+  if ! control_plane_places_pods; then
+    FAILED=$(component_to_blame "$FAULT")
+    fault "$FAULT; $(last_error "$FAILED")" || return 1
+  fi
+  FAILED=kube-apiserver
   wait_for_own_lease 60 "$lease" || fault "the kubelet cannot use it: $(kubelet_error)" || return 1
   # CHOSEN_SERVER_FILE only exists with the setting `failover: fast`. The kubelet may then have renewed its lease at another API server,
   # so this API server is asked directly.
@@ -65,12 +69,7 @@ admits_kubelet() {
 # control_plane_places_pods: checks through this host's API server that a pod is created and placed, and that the kubelet is reached.
 control_plane_places_pods() {
   local result=1
-  if test_pod_is_placed_or_excused; then
-    # A kubelet that is not reached is blamed on the API server.
-    FAILED=kube-apiserver
-    if through_api_server "$ADDRESS" check_kubelets_answer "$HOST_NAME"; then result=0; fi
-  fi
-  # This deletes the test pods.
+  if test_pod_is_placed_or_excused && with_api_server "$ADDRESS" check_kubelets_answer "$HOST_NAME"; then result=0; fi
   remove_probes
   return "$result"
 }
@@ -78,8 +77,7 @@ control_plane_places_pods() {
 # test_pod_is_placed_or_excused: succeeds if a test pod is placed on this node. It also succeeds if admission refuses the test pod, and has
 # refused it before the change, too.
 test_pod_is_placed_or_excused() {
-  # The empty argument means that the pod does not test the DNS.
-  if through_api_server "$ADDRESS" check_pods_are_placed '' "$HOST_NAME"; then return 0; fi
+  if with_api_server "$ADDRESS" check_pods_are_placed "$HOST_NAME"; then return 0; fi
   [[ $ADMITTED_BEFORE == no ]] && skip_pod_checks_if_refused
 }
 

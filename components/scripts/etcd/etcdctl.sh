@@ -9,7 +9,6 @@
 # Uses etcd/snapshots.sh (snapshot_before), etcd/voters.sh (correct_checkpoint, refuse_lost_voters), lib/commands.sh (RUN_AGAIN, attempt).
 # Uses lib/lib.sh (LIBRARY, LOG, PKI, die, note), lib/paths.sh (ETCD_DATA), lib/ports.sh (tcp_open), lib/records.sh (among, except, pick).
 # Uses lib/wait.sh (wait_until).
-# Reads the parameters READ_SECONDS.
 
 # has_data: succeeds if the member has a write-ahead log. Directories prove nothing, because even an etcd that fails to start creates them.
 has_data() {

@@ -2,7 +2,6 @@
 # accounts out. The preflight, the preparation and `kubeadm-ha status` use this file. The kubelet's service also loads it, without any
 # other script, to run mark_below_disk before each start. "The provisioner" is local-path-provisioner, which creates the volumes.
 # Uses lib/lib.sh (LOG, warn).
-# Reads the parameters READ_SECONDS.
 
 # This is the name of the file that only shows while the volumes' disk is missing. The provisioner's scripts know the name too
 # (config/addons/localStorage.ts).

@@ -1,6 +1,5 @@
 # Checks the API servers behind a load balancer, from that host. The load balancer's steps and `kubeadm-ha status` use this.
 # Uses lib/lib.sh (PKI).
-# Reads the parameters READ_SECONDS.
 
 # ready ADDRESS PORT: succeeds if an API server of this cluster says there that it is ready, and otherwise prints the reason on
 # standard error. Every API server's certificate has the name "kubernetes".

@@ -1,8 +1,8 @@
 # Drains a node by evicting its pods. `kubectl drain` is not used: it cannot hold a pod back, and gives up at some refusals. With a
 # kubelet's credential, it also fails when a pod has gone. `kube` runs kubectl as the administrator, or on a worker as the kubelet.
-# Uses api/api-requests.sh (api_get), api/kube.sh (kube), api/leases.sh (can_end_pods), lib/commands.sh (RUN_AGAIN, cannot_check).
-# Uses lib/fault.sh (FAULT, fault), lib/lib.sh (LOG, die, note), lib/wait.sh (awaiting, wait_until).
-# Uses lib/words.sh (first_lines, in_one_line, last_error_line), turns/selectors.jq (JQ_SELECTORS).
+# Uses api/api-requests.sh (api_get), api/kube.sh (FINAL_ERRORS, kube), api/leases.sh (can_end_pods).
+# Uses lib/commands.sh (RUN_AGAIN, cannot_check), lib/fault.sh (FAULT, fault), lib/lib.sh (LOG, die, note).
+# Uses lib/wait.sh (awaiting, wait_until), lib/words.sh (first_lines, in_one_line, last_error_line), turns/selectors.jq (JQ_SELECTORS).
 # Uses turns/turn-record.sh (cordon_node, read_turn, return_this_node).
 # Reads the parameters CALLER, DRAIN_SECONDS.
 

@@ -30,7 +30,7 @@ describe("retry_api", () => {
     'Error from server (NotFound): nodes "w1" not found',
     "Error from server (Forbidden): the caller has called this final",
   ])("fails at once if a retry would not help: %s", (error) => {
-    const text = `${begin}${request(error, 1)}FINAL_ERRORS=final retry_api request || echo "no $?"`;
+    const text = `${begin}${request(error, 1)}with_final_errors final retry_api request || echo "no $?"`;
     expect(machine.bash(text)).toEqual({ code: 0, stdout: "no 1\n", stderr: `${error}\n` });
     expect(tries()).toBe(1);
   });

@@ -5,38 +5,33 @@
 # The step prints these lines, with a tab after the first word (cli/commands/drift/objectAnswer.ts):
 # - `unknown POSITION` for each item of the list whose manifest the cluster has lost;
 # - `object JSON`, the "answer" for one object. That line may have the values of a Secret, so it must never be shown or logged.
-# Uses addons/applied-addons.sh (stored_manifest), addons/fields.sh (LAST_APPLIED, REFUSED_ON_SERVER).
-# Uses addons/manifests.sh (OBJECT_FUNCTIONS, OWNER_ANNOTATION, installed_objects, objects_in), api/kube.sh (kube).
+# Uses addons/applied-addons.sh (stored_manifest), addons/comparison.jq (JQ_COMPARISON), addons/fields.sh (LAST_APPLIED, REFUSED_ON_SERVER).
+# Uses addons/manifests.jq (JQ_MANIFESTS), addons/manifests.sh (installed_objects, objects_in), api/kube.sh (kube, with_final_errors).
 # Uses lib/lib.sh (WITHOUT_LOCK, die).
 : "${HOST_NAME:?}" "${APPLIED_MANIFESTS:?}"
 
-# The step changes nothing, so it does not take the host's lock. kube does not retry the errors that match FINAL_ERRORS.
-export WITHOUT_LOCK=yes FINAL_ERRORS='is invalid|denied'
-
-# These jq functions take an object of a manifest. `answer` gives its line of output. `found_in` finds its counterpart in an index of the
-# cluster's objects: first with its namespace, and then as a cluster-scoped object. The keys of such an index are
-# `KIND GROUP NAMESPACE NAME`, from `entry` and `installed_entry` in manifests.sh. `owner`, also from there, reads OWNER_ANNOTATION.
-# shellcheck disable=SC2016 # These variables are jq's.
-ANSWER_FUNCTIONS=$OBJECT_FUNCTIONS'
-  def found_in($index): $index[entry] // $index[entry("-")];
-  def answer($more): "object\t\({$source, apiVersion, kind, name: .metadata.name, namespace: .metadata.namespace} + $more)";'
+# The step changes nothing, so it does not take the host's lock.
+export WITHOUT_LOCK=yes
 
 main() {
-  # SOURCE is a manifest's position in APPLIED_MANIFESTS, and MANAGER its field manager. The functions below read both.
-  local SOURCE MANAGER source manifest objects
+  with_final_errors 'is invalid|denied' compare_manifests
+}
+
+compare_manifests() {
+  local position source manager manifest objects
   require_working_api
-  for SOURCE in $(jq 'keys[]' <<<"$APPLIED_MANIFESTS"); do
-    source=$(jq -c ".[$SOURCE]" <<<"$APPLIED_MANIFESTS")
-    MANAGER=$(jq -r .manager <<<"$source")
+  for position in $(jq 'keys[]' <<<"$APPLIED_MANIFESTS"); do
+    source=$(jq -c --argjson position "$position" '.[$position]' <<<"$APPLIED_MANIFESTS")
+    manager=$(jq -r .manager <<<"$source")
     manifest=$(jq -r '.manifest // ""' <<<"$source")
     if [[ -z $manifest ]] && ! manifest=$(stored_manifest "$(jq -r .addon <<<"$source")"); then
       # The manifest only counts as lost if the API still answers.
       require_working_api
-      printf 'unknown\t%s\n' "$SOURCE"
+      printf 'unknown\t%s\n' "$position"
       continue
     fi
     objects=$(lasting_objects "$source" "$manifest") || exit
-    [[ -z $objects ]] || compare_objects "$objects"
+    [[ -z $objects ]] || compare_objects "$position" "$manager" "$objects"
   done
 }
 
@@ -57,52 +52,45 @@ lasting_objects() {
     | if (.metadata.namespace // "") == "" then .metadata.namespace = $namespace else . end' <<<"$objects"
 }
 
-# compare_objects OBJECTS: prints the answer for each object. If the API refuses one object, kubectl prints none at all. The list is then
-# halved until the refused object is alone. The API's error may quote a secret, so the answer only has one word for the reason.
+# compare_objects POSITION MANAGER OBJECTS: prints the answer for each object. If the API refuses one object, kubectl prints none at all.
+# The list is then halved until the refused object is alone. The API's error may quote a secret, so the answer only has one word for it.
 compare_objects() {
-  local said half reason=failed
+  local position=$1 manager=$2 objects=$3 said half reason=failed
   # The redirections put only the errors into `said`, and let the answers through to standard output.
-  if { said=$(dry_run_answers "$1" 2>&1 >&3); } 3>&1; then return; fi
+  if { said=$(dry_run_answers "$@" 2>&1 >&3); } 3>&1; then return; fi
   require_working_api
-  half=$(($(wc -l <<<"$1") / 2))
+  half=$(($(wc -l <<<"$objects") / 2))
   if ((half > 0)); then
-    compare_objects "$(sed -n "1,${half}p" <<<"$1")"
-    compare_objects "$(sed "1,${half}d" <<<"$1")"
+    compare_objects "$position" "$manager" "$(sed -n "1,${half}p" <<<"$objects")"
+    compare_objects "$position" "$manager" "$(sed "1,${half}d" <<<"$objects")"
     return
   fi
   # After an error that matches REFUSED_ON_SERVER, a real run falls back to a client-side apply (fields.sh). The dry run does the same.
-  if [[ $said =~ $REFUSED_ON_SERVER ]] && { said=$(dry_run_answers "$1" on-client 2>&1 >&3); } 3>&1; then return; fi
+  if [[ $said =~ $REFUSED_ON_SERVER ]] && { said=$(dry_run_answers "$@" on-client 2>&1 >&3); } 3>&1; then return; fi
   case $said in
     *"failed calling webhook"* | *"conversion webhook"*) reason=webhook ;;
     *"denied the request"* | *"denied request"*) reason=denied ;;
     *"is invalid"*) reason=invalid ;;
   esac
-  jq -r --argjson source "$SOURCE" --arg result "$reason" "$ANSWER_FUNCTIONS"' answer({$result})' <<<"$1"
+  jq -r --argjson source "$position" --arg result "$reason" "$JQ_MANIFESTS$JQ_COMPARISON"' drift_answer($source; {$result})' <<<"$objects"
 }
 
-# dry_run_answers OBJECTS [on-client]: prints the answers for all objects, or fails and prints none. An object that is being deleted counts
-# as missing. The owner's annotation is not compared, because users may remove or set it.
+# dry_run_answers POSITION MANAGER OBJECTS [on-client]: prints the answers for all objects, or fails and prints none. The owner's
+# annotation is not compared, because users may remove or set it.
 dry_run_answers() {
-  local live existing applied='' side=(--server-side --force-conflicts)
-  [[ -z ${2:-} ]] || side=()
-  live=$(installed_objects "$1" 'select(.metadata.deletionTimestamp | not)') || return 1
+  local position=$1 manager=$2 objects=$3 live existing applied='' side=(--server-side --force-conflicts)
+  [[ -z ${4:-} ]] || side=()
+  live=$(installed_objects "$objects" whole) || return 1
   # `existing` gets the manifests of the objects that exist; jq's `values` drops the others. Each gets the owner's annotation of its live
   # object, so that the dry run does not change it.
-  existing=$(jq -cn --argjson source "$SOURCE" --arg key "$OWNER_ANNOTATION" --slurpfile live <(printf %s "$live") "$ANSWER_FUNCTIONS"'
-    INDEX($live[]; installed_entry) as $index | inputs | (found_in($index) | values | owner) as $owner
-    | if $owner then .metadata.annotations[$key] = $owner else del(.metadata.annotations[$key]) end' <<<"$1") || return 1
+  existing=$(jq -cn --slurpfile live <(printf %s "$live") "$JQ_MANIFESTS$JQ_COMPARISON"'
+    ($live | living_index) as $index | inputs | owned_by(counterpart_in($index) | values | object_owner)' <<<"$objects") || return 1
   if [[ -n $existing ]]; then
-    applied=$(kube apply "${side[@]}" "--field-manager=$MANAGER" --dry-run=server --validate=false \
+    applied=$(kube apply "${side[@]}" "--field-manager=$manager" --dry-run=server --validate=false \
       --show-managed-fields -o json -f - <<<"$existing" | jq -c '.items[]? // .') || return 1
   fi
-  # jq compares each live object with the result of the dry run. It ignores managedFields, and the annotation LAST_APPLIED, in which a
-  # client-side apply keeps a copy of the object.
-  jq -rn --argjson source "$SOURCE" --slurpfile live <(printf %s "$live") --slurpfile applied <(printf %s "$applied") "$ANSWER_FUNCTIONS"'
-    def without_copy: del(.metadata.annotations["'"$LAST_APPLIED"'"]) | del(.metadata.annotations | select(. == {}));
-    def comparable: del(.metadata.managedFields);
-    INDEX($live[]; installed_entry) as $before | INDEX($applied[]; installed_entry) as $after
-    | inputs | (found_in($before) | without_copy) as $live | (found_in($after) | without_copy) as $applied
-    | answer(if $live == null then {result: "missing"}
-      elif ($live | comparable) == ($applied | comparable) then {result: "same"}
-      else {result: "different", $live, $applied} end)' <<<"$1"
+  jq -rn --argjson source "$position" --arg copy "$LAST_APPLIED" --slurpfile live <(printf %s "$live") \
+    --slurpfile applied <(printf %s "$applied") "$JQ_MANIFESTS$JQ_COMPARISON"'
+    ($live | living_index) as $before | INDEX($applied[]; installed_entry) as $after
+    | inputs | drift_answer($source; dry_run_result($before; $after; $copy))' <<<"$objects"
 }

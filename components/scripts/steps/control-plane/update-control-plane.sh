@@ -8,7 +8,7 @@
 # Uses control-plane/control-plane-baseline.sh (add_control_plane_to_baseline, refresh_baseline_manifests).
 # Uses control-plane/control-plane-files.sh (WANTED_FILES, install_files, reads_changed_files).
 # Uses control-plane/control-plane-keys.sh (NEW_KEYS, apply_key_rotation_phase, install_keys).
-# Uses control-plane/control-plane-smoke-test.sh (check_control_plane_before_change, smoke_test_control_plane).
+# Uses control-plane/control-plane-smoke-test.sh (FAILED, check_control_plane_before_change, smoke_test_control_plane).
 # Uses control-plane/control-plane-update.sh (keep_present_baseline, repair_before_change, update_node_and_kubelet_configmap).
 # Uses control-plane/control-plane-update.sh (upload_configmap), control-plane/existing-etcd.sh (NEW_ETCD_CA).
 # Uses control-plane/failover-server.sh (replace_pods_and_set_server, return_to_chosen_server, server_for_update, uses_server).

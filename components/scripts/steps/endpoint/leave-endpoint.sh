@@ -3,10 +3,13 @@
 # give the previous endpoint up while pods depend on it (components/plan/endpoint.ts).
 # FORMER_PATTERN is a regular expression that finds the previous endpoint in a text. It is empty if only the load balancers have moved.
 # FORMER_ADDRESSES are the addresses at which only the previous load balancers answer.
-# Uses api/kube.sh (kube), api/nodes.sh (nodes_down), lib/commands.sh (RUN_AGAIN), lib/lib.sh (LOG, as_number, die, not_checked, warn).
-# Uses lib/records.sh (JQ_COLUMNS), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
-# Uses network/pod-networks.sh (INSTALLS_CNI, network_daemons), turns/survey.sh (pages_of).
+# Uses api/endpoint-users.jq (JQ_ENDPOINT_USERS), api/kube.sh (kube), api/nodes.sh (nodes_down), lib/commands.sh (RUN_AGAIN).
+# Uses lib/lib.sh (LOG, as_number, die, not_checked, warn), lib/records.sh (JQ_COLUMNS), lib/wait.sh (wait_until).
+# Uses lib/words.sh (in_one_line), network/pod-networks.sh (INSTALLS_CNI, network_daemons), turns/survey.sh (pages_of).
 : "${HOST_NAME:?}" "${ENDPOINT:?}" "${FORMER_ENDPOINT:?}" "${FORMER_PATTERN?}" "${FORMER_ADDRESSES?}"
+
+# The lowest number of old pods that wait_for_new_pods has seen so far.
+FEWEST_OLD_PODS=0
 
 main() {
   local daemons daemon found bound=''
@@ -26,59 +29,37 @@ main() {
 }
 
 # bound_workloads: prints the owners of the pods that call the API at the previous endpoint, and not through the Service `kubernetes`.
-# A pod counts in any of these cases:
-# - Its KUBERNETES_SERVICE_HOST is the previous endpoint.
-# - That variable has the new endpoint from a ConfigMap that changed after the pod started, so the pod still has the old value.
-# - It belongs to a pod network, and has the previous endpoint in its containers' spec or in one of its ConfigMaps.
-# shellcheck disable=SC2016 # These variables are jq's.
+# A pod counts by its variables. One of a pod network also counts if it has the previous endpoint anywhere in its settings.
 bound_workloads() {
   local down
   # This matches the previous host:port, but not as a part of a longer name or port.
   local pattern="(?<![\\w.-])${FORMER_ENDPOINT//./\\.}(?!\\d)"
-  # This jq function searches all strings in a value for the pattern. It ignores brackets, as in [host]:port.
-  local mentions='def mentions: any(.. | strings | gsub("[\\[\\]]"; ""); test($pattern));'
   # If only the load balancers have moved, the endpoint is the same, and no pod has to change.
   [[ -n $FORMER_PATTERN ]] || return 0
   down=$(nodes_down) || return 1
-  # The last jq first gets `$maps`, one object with all ConfigMaps by NAMESPACE/NAME, and then the pods that have not ended.
-  # - pages_of prints a list of the API page by page. It appends its own parameters, so the paths end with `?` or `&`.
-  # - Pods that are being deleted, or whose node is down, are skipped.
-  # - `variable` finds the value that a container has for a variable. The last definition wins, and `env` comes after `envFrom`.
-  # - `installs_cni` (INSTALLS_CNI) holds for a pod that mounts the host's CNI directories, as the pods of a pod network do.
-  # - `as_word` (JQ_COLUMNS) replaces spaces and control characters, which would break the list.
+  # The last jq first gets one object with all ConfigMaps, and then the pages of the pods that have not ended.
   {
-    pages_of /api/v1/configmaps? | jq -c --arg pattern "$pattern" "$mentions"' .items[] | {key: "\(.metadata.namespace)/\(.metadata.name)",
-      value: {data: (.data // {} | map_values(select(length < 256))), mentions: (.data | mentions), changed: ([.metadata.managedFields[]?.time] | max)}}' |
+    pages_of /api/v1/configmaps? | jq -c --arg pattern "$pattern" "$JQ_ENDPOINT_USERS"' .items[] | config_map_entry($pattern)' |
       jq -sc from_entries &&
       pages_of '/api/v1/pods?fieldSelector=status.phase%21%3DSucceeded%2Cstatus.phase%21%3DFailed&'
-  } | jq -nr --arg pattern "$pattern" --arg former "$FORMER_ENDPOINT" --arg present "$ENDPOINT" --arg down "$down" "$JQ_COLUMNS $INSTALLS_CNI $mentions"'
-    input as $maps | inputs.items[] | .metadata as $meta | .spec
-    | select($meta.deletionTimestamp == null and (.nodeName | IN($down | splits("\\s+")) | not))
-    | def map_of($name): $maps["\($meta.namespace)/\($name)"] // empty;
-      def variable($name): [(map_of(.envFrom[]?.configMapRef.name) | {value: .data[$name], changed}),
-        (.env[]? | select(.name == $name) | {value}, (.valueFrom.configMapKeyRef as $from | map_of($from.name) | {value: .data[$from.key], changed}))
-        | select(.value)] | last;
-      def has_former_variable: [variable("KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT")] | "\(.[0].value):\(.[1].value // 443)" as $server
-        | $server == $former or ($server == $present and any(.[].changed; . > $meta.creationTimestamp));
-      def used_maps: map_of(.. | objects | (.configMap, .configMapRef, .configMapKeyRef | objects).name);
-      def mentions_former: ([.initContainers, .containers] | mentions) or any(used_maps; .mentions);
-    select(any(.initContainers[]?, .containers[]; has_former_variable) or (installs_cni and mentions_former))
-    | ($meta.ownerReferences[0] // {kind: "Pod", name: $meta.name}) | "\(.kind | as_word) \($meta.namespace)/\(.name | as_word)"' | sort -u
+  } | jq -nr --arg pattern "$pattern" --arg former "$FORMER_ENDPOINT" --arg present "$ENDPOINT" --arg down "$down" \
+    "$JQ_COLUMNS$INSTALLS_CNI$JQ_ENDPOINT_USERS"' input as $maps | inputs | pods_on_living_nodes($down)
+    | select(has_former_variable($maps; $former; $present) or ((.spec | installs_cni) and pod_mentions_endpoint($maps; $pattern))).metadata
+    | (.ownerReferences[0] // {kind: "Pod", name}) as $owner | "\($owner.kind | as_word) \(.namespace)/\($owner.name | as_word)"' | sort -u
 }
 
 # wait_for_new_pods NAMESPACE/DAEMONSET: waits until all its pods are replaced. The time limit starts again with each new pod.
 wait_for_new_pods() {
-  # `left` is the number of old pods, and begins higher than any real number.
-  local left=1000000
-  while ((left > 0)); do
+  # The number begins higher than any real one.
+  FEWEST_OLD_PODS=1000000
+  while ((FEWEST_OLD_PODS > 0)); do
     wait_until 180 "new pods of ${1#*/}" has_fewer_old_pods "$1" ||
       die "${1#*/} still has pods that may use the former endpoint $FORMER_ENDPOINT" \
         "see why with \`kubectl -n ${1%/*} get pods -o wide\`, then $RUN_AGAIN; keep formerLoadBalancer until then"
   done
 }
 
-# has_fewer_old_pods NAMESPACE/DAEMONSET: succeeds if fewer pods are outdated than the caller's `left`, and lowers that number. Nodes that
-# are down do not count.
+# has_fewer_old_pods NAMESPACE/DAEMONSET: succeeds if fewer pods are outdated than so far. Nodes that are down do not count.
 has_fewer_old_pods() {
   local outdated down
   down=$(nodes_down) || return 1
@@ -87,7 +68,7 @@ has_fewer_old_pods() {
     | if .spec.updateStrategy.type == "OnDelete" then 0 else .status.desiredNumberScheduled - (.status.updatedNumberScheduled // 0) end' | as_number) || return 1
   [[ -n $outdated ]] || return 1
   outdated=$((outdated - $(wc -w <<<"$down")))
-  ((outdated < left)) && left=$outdated
+  ((outdated < FEWEST_OLD_PODS)) && FEWEST_OLD_PODS=$outdated
 }
 
 # former_dns_record: prints a line if the new endpoint's name still resolves to one of FORMER_ADDRESSES.
@@ -99,16 +80,11 @@ former_dns_record() {
   done
 }
 
-# mentioning_objects: prints the names of the objects that match FORMER_PATTERN. The ConfigMaps of kubeadm and kubeadm-ha are left out. They
-# may match without any harm, because they list the hosts' addresses, and keep the previous name for the API servers' certificates.
+# mentioning_objects: prints the names of the objects that match FORMER_PATTERN.
 mentioning_objects() {
   local kind
   [[ -n $FORMER_PATTERN ]] || return 0
   for kind in configmaps secrets daemonsets deployments statefulsets cronjobs; do
-    kube get "$kind" -A -o json | jq -r --arg pattern "$FORMER_PATTERN" '.items[]
-      | "\(.kind) \(.metadata.namespace)/\(.metadata.name)" as $name
-      | select($name | IN("ConfigMap kube-system/kubeadm-config", "ConfigMap kube-system/kubeadm-ha") | not)
-      | select(any(if .kind == "Secret" then .data[]? | @base64d else .data, .spec | .. | strings end; test($pattern)))
-      | $name' || return 1
+    kube get "$kind" -A -o json | jq -r --arg pattern "$FORMER_PATTERN" "$JQ_ENDPOINT_USERS"' objects_mentioning($pattern)' || return 1
   done
 }

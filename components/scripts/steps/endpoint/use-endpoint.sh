@@ -6,7 +6,6 @@
 # Uses node/servers.sh (move_node, uses_endpoint), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"
 
-# If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=uncordon_unless_half_changed
 

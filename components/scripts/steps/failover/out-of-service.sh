@@ -17,7 +17,6 @@ main() {
   case $ACTION in
     check)
       refuse_living_node
-      # STUCK_POD selects the pods of StatefulSets, and the pods with a volume (cluster/readings.sh).
       kube get pods -A --field-selector "spec.nodeName=$NODE" -o json | jq -r "$STUCK_POD"'.items[] | stuck_pod | .name'
       ;;
     begin)

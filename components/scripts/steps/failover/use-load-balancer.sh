@@ -7,9 +7,11 @@
 # Uses node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${KUBERNETES_VERSION:?}" "${CONTROL_PLANES:?}" "${FAILOVER_SERVER:=}"
 
-# The step runs in a turn, which may have cordoned the node (turns/turn.sh). If the step fails, `die` calls this function to uncordon it.
+# The step runs in a turn, which may have cordoned the node (turns/turn.sh).
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=uncordon_unless_half_changed
+# The HOST:PORT to which the components move.
+NEW_SERVER=''
 
 main() {
   # CHOSEN_SERVER_FILE exists while the node has `failover: fast`. Without the setting and the file, there is nothing to take back.
@@ -19,7 +21,6 @@ main() {
   wait_until 60 "the API at $NEW_SERVER" trusted_api_answers "$NEW_SERVER" ||
     die "the Kubernetes API does not answer this host at $NEW_SERVER; its kubelet was not changed" "see \`kubeadm-ha status\`, then $RUN_AGAIN"
   record_server "$NEW_SERVER"
-  # move_node calls the function below, and then restarts the kubelet if its server has changed.
   ROLE=control-plane move_node move_to_new_server
   [[ -n $FAILOVER_SERVER ]] || end_work "$CHOSEN_SERVER_FILE"
 }

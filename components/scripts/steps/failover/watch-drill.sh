@@ -12,17 +12,18 @@
 # INGRESS is the `host:port` of the ingress, and INGRESS_CONNECTIONS says how many clients keep a connection to it open.
 # The clients are programs of the host. All but those of the ingress run in a test pod's network namespace, so they need no image.
 # Uses api/kube.sh (kube), api/test-objects.sh (PROBE, probe_labels, probe_pod), lib/lib.sh (WITHOUT_LOCK, as_number, die).
-# Uses lib/wait.sh (wait_until), node/node-smoke-test.sh (pod_process), smoke-test/network-smoke-test.sh (dns_service).
-# Uses turns/survey.sh (ask_survey, survey).
+# Uses lib/wait.sh (wait_until), node/node-smoke-test.sh (pod_process), smoke-test/drill-objects.jq (JQ_DRILL_OBJECTS).
+# Uses smoke-test/service-smoke-test.sh (dns_service), turns/survey.sh (ask_survey, survey).
 : "${HOST_NAME:?}" "${ACTION:?}" "${NODE:=}" "${LIMIT_SECONDS:=}" "${DNS_ADDRESS:=}" "${DNS_DOMAIN:=}" "${INGRESS:=}" "${INGRESS_CONNECTIONS:=}"
 
-# The step does not take the lock with which steps keep each other off a host.
 export WITHOUT_LOCK=yes
 
 # DRILL is the prefix of the test objects' names, and the key of a label that all of them have.
 DRILL=kubeadm-ha-drill
 # The clients write into this file, and end when it is gone.
 ATTEMPTS=/run/kubeadm-ha/drill-attempts
+# The value of SECONDS at which the clients have started.
+WATCH_BEGIN=0
 
 main() {
   case $ACTION in
@@ -48,19 +49,17 @@ begin_watch() {
   create_drill_objects
   wait_until 120 "the test pods" kube -n kube-system wait --for=condition=Ready --timeout=10s pods -l "$DRILL" ||
     die "the test pods do not start, so no fault was caused" "see whether $NODE and $HOST_NAME have room for small pods: \`kubectl describe node\`"
-  # The clients enter the network namespace of the pod `stays`, with the command prefix IN_POD.
   pid=$(pod_process "$DRILL-stays")
   read -r pair single <<<"$(kube -n kube-system get services "$DRILL-pair" "$DRILL-single" -o 'jsonpath={.items[*].spec.clusterIP}')"
   dns=$(dns_service | jq -r .spec.clusterIP)
-  IN_POD=(nsenter --target "$pid" --net)
   # `pair` is tried four times, because each connection only reaches one of its two pods.
-  wait_until 60 "the test pods' Services" all_connect "$pair" "$pair" "$pair" "$pair" "$single" ||
+  wait_until 60 "the test pods' Services" all_connect "$pid" "$pair" "$pair" "$pair" "$pair" "$single" ||
     die "a test pod does not reach the other test pods, so no fault was caused" "see \`kubeadm-ha status --probe\`"
   : >"$ATTEMPTS"
   WATCH_BEGIN=$SECONDS
-  start_client repeat_attempt dns "${IN_POD[@]}" timeout 2 host -t A -W 5 "kubernetes.default.svc.$DNS_DOMAIN." "$dns"
-  start_client repeat_attempt service all_connect "$pair"
-  start_client repeat_attempt replica all_connect "$single"
+  start_client repeat_attempt dns nsenter --target "$pid" --net timeout 2 host -t A -W 5 "kubernetes.default.svc.$DNS_DOMAIN." "$dns"
+  start_client repeat_attempt service all_connect "$pid" "$pair"
+  start_client repeat_attempt replica all_connect "$pid" "$single"
   for ((i = 0; i < $(as_number "${INGRESS_CONNECTIONS:-0}"); i++)); do
     start_client use_open_connection
     # The pause keeps the connections in order. The load balancer gives each to the next node, so they spread over the nodes.
@@ -71,27 +70,14 @@ begin_watch() {
 }
 
 # create_drill_objects: creates the test pods and their Services. The pods run CoreDNS as a small server, because every node has its image.
-# - `$spec` is the pod spec of the smoke test (probe_pod), changed to listen on port 5353.
-# - The pods tolerate only the taints that the two nodes have now. So they are evicted from a dead node as late as a user's pods are.
-# - The single replica is created as a plain pod, so that it begins on NODE. The ReplicaSet adopts it, and later replaces it.
+# The pods tolerate only the taints that the two nodes have now. So they are evicted from a dead node as late as a user's pods are.
 create_drill_objects() {
   local image taints objects said
   image=$(kube -n kube-system get deployment coredns --ignore-not-found -o 'jsonpath={.spec.template.spec.containers[0].image}')
   [[ -n $image ]] || die "the drill's test pods need the image of CoreDNS, which this cluster does not run; no fault was caused" "choose another fault"
   taints=$(kube get nodes "$NODE" "$HOST_NAME" -o json | jq -c '[.items[].spec.taints[]? | {key, operator: "Exists"}]')
   objects=$(probe_pod "$image" limits | jq --arg drill "$DRILL" --arg node "$NODE" --arg own "$HOST_NAME" --argjson taints "$taints" \
-    --argjson labels "$(probe_labels)" '
-    (.tolerations = $taints | .volumes = [{name: "config", configMap: {name: $drill}}] | .containers[0] |= (del(.readinessProbe.initialDelaySeconds)
-      | .name = "server" | .args = ["-conf", "/config/Corefile"] | .volumeMounts = [{name: "config", mountPath: "/config"}]
-      | .readinessProbe.tcpSocket.port = 5353 | .securityContext.capabilities.add = ["NET_BIND_SERVICE"])) as $spec
-    | def metadata($name; $part): {name: "\($drill)\($name)", labels: ($labels + {app: $drill, ($drill): $part})};
-    def pod($name; $part; $on): {apiVersion: "v1", kind: "Pod", metadata: metadata($name; $part), spec: ($spec + {nodeName: $on})};
-    def service($part): {apiVersion: "v1", kind: "Service", metadata: metadata("-\($part)"; $part),
-      spec: {selector: {($drill): $part}, ports: [{port: 5353}]}};
-    {apiVersion: "v1", kind: "ConfigMap", metadata: metadata(""; "all"), data: {Corefile: ".:5353 {\n  errors\n}\n"}},
-    service("pair"), service("single"), pod("-stays"; "pair"; $own), pod("-dies"; "pair"; $node), pod("-single"; "single"; $node),
-    {apiVersion: "apps/v1", kind: "ReplicaSet", metadata: metadata(""; "single"), spec: {selector: {matchLabels: {($drill): "single"}},
-      template: {metadata: (metadata(""; "single") | del(.name)), $spec}}}')
+    --argjson labels "$(probe_labels)" "$JQ_DRILL_OBJECTS"' drill_server($drill; $taints) | drill_objects($drill; $labels; $node; $own)')
   said=$(kube -n kube-system create -f - <<<"$objects" 2>&1 >/dev/null) ||
     die "the test pods cannot be created, so no fault was caused: ${said:0:600}" \
       "if a policy refuses them, let it leave out what has the label app.kubernetes.io/name=$PROBE in kube-system"
@@ -129,10 +115,10 @@ repeat_attempt() {
   done
 }
 
-# all_connect ADDRESS...: opens a connection to each Service from the test pod of this node.
+# all_connect PID ADDRESS...: opens a connection to each Service from the network namespace of this process.
 all_connect() {
   local address
-  for address; do "${IN_POD[@]}" timeout 1 bash -c ': <>"/dev/tcp/$1/5353"' - "$address" || return 1; done
+  for address in "${@:2}"; do nsenter --target "$1" --net timeout 1 bash -c ': <>"/dev/tcp/$1/5353"' - "$address" || return 1; done
 }
 
 # use_open_connection: sends a request a second on one connection. Traefik answers it with 404. A request that still waits is recorded again

@@ -3,7 +3,7 @@
 # SERVERS has a line `NAME API-URL MIRRORING LOGIN CA` for each registry. MIRRORING is `mirrors` if the registry is a mirror or has one.
 # LOGIN (`user:password`) and CA are in Base64, or `-` for none.
 # Uses containerd/registry-client.sh (ask_registry, token_in_answer, token_service), lib/lib.sh (WITHOUT_LOCK, as_number, die, warn).
-# Uses lib/proxy.sh (use_proxy), smoke-test/cluster-smoke-test.sh (ANSWER).
+# Uses lib/proxy.sh (use_proxy).
 : "${HOST_NAME:?}" "${SERVERS?}" "${PROXY_EXCEPTIONS:?}"
 
 # The step changes nothing, so it does not take the host's lock.

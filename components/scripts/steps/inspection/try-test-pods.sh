@@ -1,7 +1,7 @@
 # Asks the Kubernetes API whether it would create the pods of the smoke tests (test-objects.sh) with this IMAGE. Prints nothing if it would,
 # `refused` with the answer of a policy, or `failed` with any other error. In a dry run the API stores nothing, and with --raw, kubectl
 # writes no cache.
-# Uses api/test-objects.sh (PROBE, PROBE_SIZES, probe_daemon, probe_labels, probe_pod, refusal_in).
+# Uses api/test-objects.sh (PROBE_SIZES, probe_daemon, probe_pod, refusal_in, single_probe).
 : "${HOST_NAME:?}" "${IMAGE:?}"
 
 main() {
@@ -10,8 +10,7 @@ main() {
   for size in $PROBE_SIZES; do
     pod=$(probe_pod "$IMAGE" "$size")
     # Both a single test pod and the DaemonSet of test pods are tried. The argument 0 stands in for the id of a real smoke test.
-    said=$(create_in_dry_run /api/v1 pods \
-      '{"apiVersion": "v1", "kind": "Pod", "metadata": {"generateName": "'"$PROBE"'-", "labels": '"$(probe_labels 0)"'}, "spec": '"$pod"'}' &&
+    said=$(create_in_dry_run /api/v1 pods "$(single_probe 0 "$pod")" &&
       create_in_dry_run /apis/apps/v1 daemonsets "$(probe_daemon 0 "$pod")") && return
     # "already exists" means that admission has passed. A smoke test that has failed leaves its DaemonSet behind.
     [[ $said != *"already exists"* ]] || return 0

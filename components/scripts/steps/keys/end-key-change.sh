@@ -11,6 +11,9 @@
 # Uses network/pod-networks.sh (INSTALLS_CNI, network_daemons), turns/survey.sh (ask_survey, survey), turns/turn.sh (old_key_cutoff_time).
 : "${HOST_NAME:?}" "${KEYS_STAGE:?}" "${PHASE:?}" "${REPLACED?}" "${PODS_DEPEND_ON?}"
 
+# While require_new_pods waits: the Ready nodes that still have an old pod, and the lowest number of them so far.
+NODES_WITH_OLD_POD='' FEWEST_OLD_PODS=0
+
 main() {
   local networks='' network before
   if [[ $PODS_DEPEND_ON == sa && $PHASE == switch ]]; then warn_of_token_secrets; fi
@@ -22,8 +25,7 @@ main() {
   for network in $networks; do require_new_pods "$network" "$before"; done
 }
 
-# cni_daemons: prints the DaemonSets of all pod networks, as NAMESPACE/NAME. INSTALLS_CNI defines the jq function installs_cni, which
-# recognizes them by their mount of /etc/cni or /opt/cni.
+# cni_daemons: prints the DaemonSets of all pod networks, as NAMESPACE/NAME.
 cni_daemons() {
   kube get daemonsets -A -o json | jq -r "$INSTALLS_CNI"' .items[]
     | select(.spec.template.spec | installs_cni) | "\(.metadata.namespace)/\(.metadata.name)"'
@@ -31,19 +33,18 @@ cni_daemons() {
 
 # require_new_pods NAMESPACE/DAEMONSET TIME: waits until none of its pods is older than TIME. The time limit starts again with each new pod.
 require_new_pods() {
-  # has_fewer_pods_with_old_keys sets `left` to the number of old pods, and `old` to their nodes. `left` begins higher than any real number.
-  local left=1000000 old=''
-  while ((left > 0)); do
+  # The number begins higher than any real one.
+  NODES_WITH_OLD_POD='' FEWEST_OLD_PODS=1000000
+  while ((FEWEST_OLD_PODS > 0)); do
     wait_until 180 "new pods of ${1#*/}" has_fewer_pods_with_old_keys "$1" "$2" ||
-      die "the pod network $1 may still have an old key on these nodes, where no pod would start after the next phase: $(in_one_line "${old:-unknown}" 10)" \
+      die "the pod network $1 may still have an old key on these nodes, where no pod would start after the next phase: $(in_one_line "${NODES_WITH_OLD_POD:-unknown}" 10)" \
         "run \`kubeadm-ha restart-pods\`, or delete its pods there one at a time; then $RUN_AGAIN with the phase $PHASE"
   done
 }
 
-# has_fewer_pods_with_old_keys NAMESPACE/DAEMONSET TIME: sets the caller's `old` to the Ready nodes whose pod is older than TIME. If they
-# are fewer than the caller's `left`, it lowers `left` and succeeds.
+# has_fewer_pods_with_old_keys NAMESPACE/DAEMONSET TIME: succeeds if fewer Ready nodes than so far have a pod that is older than TIME.
 has_fewer_pods_with_old_keys() {
-  local count
+  local old count
   # `survey` reads the nodes and pods, and ask_survey runs a jq filter on them as $cluster. A pod's `tokenSince` is the start of its oldest
   # container, or null if it has no token for the API. `ending` means that it is being deleted.
   # shellcheck disable=SC2016 # These variables are jq's.
@@ -51,8 +52,9 @@ has_fewer_pods_with_old_keys() {
     | select(.tokenSince and .tokenSince < $before and .created < $before and (.ending | not) and $cluster.nodes[.node].ready).node' \
     --arg daemon "${1%/*}/DaemonSet.apps/${1#*/}" --arg before "$2") || return 1
   count=$(wc -w <<<"$old")
-  if ((count < left)); then
-    left=$count
+  NODES_WITH_OLD_POD=$old
+  if ((count < FEWEST_OLD_PODS)); then
+    FEWEST_OLD_PODS=$count
     return 0
   fi
   sleep 2
@@ -76,9 +78,9 @@ restart_and_record() {
     '{stage: $stage, phase: $phase, keys: ($keys | split(" "))} + if $before == "" then {} else {podsBefore: $before} end')"
 }
 
-# is_recorded: succeeds if the record already has this stage and phase. The pattern is the start of the JSON that restart_and_record writes.
+# is_recorded: succeeds if the record already has this stage and phase. A field that does not exist reads `<no value>`, which is no JSON.
 is_recorded() {
-  [[ $(cluster_record keys) == "{\"stage\":\"$KEYS_STAGE\",\"phase\":\"$PHASE\","* ]]
+  [[ $(cluster_record keys | jq -Rr 'fromjson? | "\(.stage) \(.phase)"') == "$KEYS_STAGE $PHASE" ]]
 }
 
 # warn_of_cut_off_pods TIME: names the pods that have not restarted since TIME, when all hosts began to trust the new CA.

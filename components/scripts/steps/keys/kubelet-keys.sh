@@ -4,7 +4,6 @@
 # Uses node/kubelet-certificates.sh (follow_kubelet_keys), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${KEYS_STAGE:=}" "${NEW_TOKENS:=}"
 
-# If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=uncordon_unless_half_changed
 

@@ -7,37 +7,30 @@
 # NODES has a line `name address role uid mode` for each wanted node. The uid is `-` for a node that has never joined.
 # ETCD_MEMBERS has a line for each member of an external etcd: `id` if it is healthy, `id name` if down, `id name mode` in maintenance.
 # In both lists, the mode is `maintenance` for a host in maintenance.
-# `pick LAYOUT COLUMNS CONDITION...` prints columns of the matching lines of such a list. LAYOUT, such as `joined-node`, names the columns.
-# `among LAYOUT COLUMN WORDS` keeps the lines that have one of the words in that column, and `except` drops them.
 # Uses api/kube.sh (api_answers, kube), api/nodes.sh (node_states, node_versions, nodes_down), api/test-objects.sh (refusal_in).
 # Uses control-plane/serving-approval.sh (approve_waiting_requests, warn_of_objections).
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, peer_urls), etcd/stacked-etcd.sh (find_stacked_etcd).
 # Uses lib/commands.sh (RUN_AGAIN, cannot_check, repair_advice, run_logged), lib/fault.sh (FAULT).
 # Uses lib/lib.sh (LOG, as_number, die, not_checked, warn), lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (wait_until).
 # Uses network/cilium.sh (cilium_operator_runs, wait_for_cilium), network/pod-networks.sh (network_daemons).
-# Uses smoke-test/cluster-smoke-test.sh (FIX, all_pass_now, kube_at_tested_server, require_cluster_works, require_endpoint).
-# Uses smoke-test/cluster-smoke-test.sh (through_api_server), smoke-test/ipv6-smoke-test.sh (verify_ipv6_nodes).
+# Uses smoke-test/admission-faults.sh (failed_creation, with_addons_to_follow).
+# Uses smoke-test/check-results.sh (die_of_failed_check, skipped_checks, warn_of_skipped_checks, was_skipped).
+# Uses smoke-test/check-runner.sh (all_pass_now, kube_at_tested_server, with_api_server).
+# Uses smoke-test/cluster-smoke-test.sh (require_cluster_works, require_endpoint), smoke-test/ipv6-smoke-test.sh (verify_ipv6_nodes).
 # Uses smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests, check_kubelets_answer, kubelet_answers).
 # Uses smoke-test/test-pods.sh (warn_of_full_nodes).
-# Uses smoke-test/user-policies.sh (ADDONS_FOLLOW, SKIPPED_CHECKS, failed_creation, skipped_checks, warn_of_skipped_checks).
 : "${HOST_NAME:?}" "${NODES:?}" "${KUBERNETES_VERSION:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"
 : "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}" "${EXISTING_ETCD:=}" "${DUAL_STACK:=}" "${HELD_KUBELETS:=}"
 
 main() {
   local names control_planes peer_urls_in_maintenance
-  # A webhook that does not answer is no failure here: it may belong to an add-on, and the add-ons, which come next, may repair it.
-  # shellcheck disable=SC2034 # user-policies.sh reads it.
-  ADDONS_FOLLOW=yes
-  # The first `pick` selects the addresses of the nodes in maintenance. The second drops the nodes that have never joined, whose UID is `-`.
   peer_urls_in_maintenance=$(pick joined-node address mode=maintenance <<<"$NODES" | peer_urls)
-  NODES=$(pick joined-node line uid!=- <<<"$NODES")
-  names=$(pick joined-node name <<<"$NODES")
-  control_planes=$(pick joined-node 'name address' role=control-plane <<<"$NODES")
+  names=$(joined_nodes name)
+  control_planes=$(joined_nodes 'name address' role=control-plane)
   verify_api_servers "$control_planes"
   verify_versions
   verify_api_server_versions "$control_planes"
   [[ -z $DUAL_STACK ]] || verify_ipv6_nodes "$(without_left_out "$names")"
-  # This approves the kubelets' pending requests for serving certificates. warn_of_objections later reports those that were not approved.
   approve_waiting_requests
   if [[ $POD_NETWORK != none ]]; then
     # POD_NETWORK is `none` for a network that is not checked, `verify`, or `enforcing` if it enforces NetworkPolicy, as only Cilium does.
@@ -45,9 +38,8 @@ main() {
     verify_nodes_ready "$names"
     verify_daemons
   fi
-  require_cluster_works "$(pick joined-node name mode!=maintenance <<<"$NODES")"
+  with_addons_to_follow require_cluster_works "$(joined_nodes name mode!=maintenance)" "$ENDPOINT"
   verify_kubelet_clients "$control_planes"
-  # This lets each node read the logs of its own test pod, for the smoke tests of later updates.
   allow_node_smoke_tests
   # An external etcd was verified on its own hosts (reconcile-etcd-members), and by each API server that is ready. For an etcd that the user
   # runs, only the API servers' readiness counts.
@@ -61,15 +53,14 @@ main() {
 
 # summarize NODES CONTROL-PLANES ETCD-MEMBERS: prints the summary with these three counts, and the warnings.
 summarize() {
-  local unavailable down cordoned network=true prevented=''
-  # SKIPPED_CHECKS has the checks of the smoke test that a user's policy has prevented.
-  if [[ $POD_NETWORK == none || -n ${SKIPPED_CHECKS[pods]:-}${SKIPPED_CHECKS[podNetwork]:-} ]]; then network=false; fi
-  ((${#SKIPPED_CHECKS[@]} == 0)) || prevented=',"notChecked":'$(skipped_checks | jq -Rnc '[inputs]')
+  local unavailable down cordoned network=true
+  if [[ $POD_NETWORK == none ]] || was_skipped pods || was_skipped podNetwork; then network=false; fi
   # `name!=` selects the etcd members whose lines have a name: those that are down or in maintenance.
   unavailable=$({ left_out && pick etcd-report name name!= <<<"$ETCD_MEMBERS"; } | sort -u)
-  printf '{"nodes":%d,"controlPlanes":%d,"etcdMembers":%d,"podNetwork":%s,"verifiedAt":"%s","unavailable":%s%s}\n' "$@" "$network" \
-    "$(date -u +%FT%TZ)" \
-    "$(jq -Rsc 'split("\n") | map(select(. != ""))' <<<"$unavailable")" "$prevented"
+  jq -Rnc --argjson nodes "$1" --argjson controlPlanes "$2" --argjson etcdMembers "$3" --argjson podNetwork "$network" \
+    --arg verifiedAt "$(date -u +%FT%TZ)" --arg skipped "$(skipped_checks)" '
+    {$nodes, $controlPlanes, $etcdMembers, $podNetwork, $verifiedAt, unavailable: [inputs | select(. != "")]}
+    + if $skipped == "" then {} else {notChecked: ($skipped | split("\n"))} end' <<<"$unavailable"
   # Hosts in maintenance need no warning here, because the stack file and Pulumi already say so.
   down=$(grep -vxF "$(in_maintenance)" <<<"$unavailable" | paste -sd ' ') || true
   [[ -z $down ]] || warn "down, and so not verified: $down" \
@@ -84,8 +75,13 @@ summarize() {
     "unless you want that, for example after an interrupted \`kubeadm-ha maintenance\`: \`kubectl uncordon NAME\`"
 }
 
+# joined_nodes COLUMNS [CONDITION...]: picks from NODES, without the nodes that have never joined.
+joined_nodes() {
+  pick joined-node "$1" uid!=- "${@:2}" <<<"$NODES"
+}
+
 in_maintenance() {
-  pick joined-node name mode=maintenance <<<"$NODES"
+  joined_nodes name mode=maintenance
   pick etcd-report name mode=maintenance <<<"$ETCD_MEMBERS"
 }
 
@@ -111,10 +107,9 @@ verify_versions() {
   local versions name wrong='' behind=()
   local -A version=() held=()
   versions=$(node_versions)
-  # These two calls fill the arrays `version` and `held`, each with a version under a node's name.
   index_by_name version node-version version "$versions"
   index_by_name held node-version version "$HELD_KUBELETS"
-  for name in $(pick joined-node name mode!=maintenance <<<"$NODES"); do
+  for name in $(joined_nodes name mode!=maintenance); do
     [[ ${version[$name]:-} != "${held[$name]:-v$KUBERNETES_VERSION}" ]] || continue
     wrong+=$'\n'"    $name: ${version[$name]:-no such Node}${held[$name]:+, but its pool has the kubeletVersion ${held[$name]#v}}" behind+=("$name")
   done
@@ -126,7 +121,7 @@ verify_versions() {
 verify_api_server_versions() {
   local name address version
   while read -r name address; do
-    version=$(through_api_server "$address" kube_at_tested_server get --raw /version 2>>"$LOG" | jq -r .gitVersion) ||
+    version=$(with_api_server "$address" kube_at_tested_server get --raw /version 2>>"$LOG" | jq -r .gitVersion) ||
       cannot_check "the version of $name's API server" "see why it does not answer at $address:6443"
     [[ ${version%%[-+]*} == "v$KUBERNETES_VERSION" ]] || die "the API server of $name runs $version, and not v$KUBERNETES_VERSION" \
       "$(repair_advice "$name --all-steps"); the repair corrects its manifests, or names the file that overrides them"
@@ -140,32 +135,32 @@ verify_api_servers() {
       die "the API server of $name ($address:6443) is not ready" \
         "curl -k 'https://$address:6443/readyz?verbose' says which check fails; $(repair_advice "$name")"
   done < <(pick host 'name address' <<<"$1")
-  require_endpoint
+  require_endpoint "$ENDPOINT"
 }
 
 # verify_kubelet_clients CONTROL-PLANES: checks that each API server reaches a kubelet. Each server has its own client certificate for that.
 # The smoke test is not enough, because the load balancer may have sent all of its requests to one server.
 verify_kubelet_clients() {
-  local name address
-  # all_pass_now runs a quick check for all lines of STILL_FAILING at once, and keeps only the lines that fail. These then get
-  # check_kubelets_answer, which waits, and sets FAULT and FIX if it fails. Both checks leave out a node that is down.
-  STILL_FAILING=$(except host name "$(in_maintenance)" <<<"$1" | pick host 'name address')
-  if all_pass_now own_kubelet_answers 2>>"$LOG"; then return 0; fi
+  local name address servers
+  servers=$(except host name "$(in_maintenance)" <<<"$1" | pick host 'name address')
+  if all_pass_now own_kubelet_answers "$servers" 2>>"$LOG"; then return 0; fi
+  # Only the servers that have failed this quick check get the one that waits.
+  servers=$FAULT
   while read -r name address; do
-    through_api_server "$address" check_kubelets_answer "$name" || die "through $name: $FAULT" "$FIX"
-  done <<<"$STILL_FAILING"
+    with_api_server "$address" check_kubelets_answer "$name" || die_of_failed_check "through $name: "
+  done <<<"$servers"
 }
 
 # own_kubelet_answers NAME ADDRESS: succeeds if the API server at this address reaches the kubelet on its own node.
 own_kubelet_answers() {
-  through_api_server "$2" kubelet_answers "$1"
+  with_api_server "$2" kubelet_answers "$1"
 }
 
 # wait_in_api SECONDS WHAT COMMAND...: works like wait_until, for a command that asks the API. After a timeout it looks for two causes, and
 # ends the step if it finds one: the API is down, or admission refuses the pods that the nodes need.
 wait_in_api() {
   wait_until "$@" && return
-  require_endpoint
+  require_endpoint "$ENDPOINT"
   require_admitted_daemons
   return 1
 }
@@ -174,7 +169,6 @@ wait_in_api() {
 require_admitted_daemons() {
   local daemon said
   for daemon in $(network_daemons); do
-    # failed_creation prints the DaemonSet's last error in creating a pod, and refusal_in fails unless that is a refusal by admission.
     # The refusal may be old, so it only counts if the DaemonSet still lacks pods.
     said=$(refusal_in "$(failed_creation "$daemon")") || continue
     daemon_complete "$daemon" 2>>"$LOG" || die "admission refuses the pods of $daemon: $said" \
@@ -227,7 +221,7 @@ pod_states() {
 # verify_cilium: checks the agents and the operator. The agents work without the operator, but a new node would get no pods.
 verify_cilium() {
   wait_for_cilium left_out_nodes || {
-    require_endpoint
+    require_endpoint "$ENDPOINT"
     require_admitted_daemons
     die "Cilium does not run with its current settings on every node:
 $(pod_states kube-system/cilium)" "kubectl -n kube-system logs POD --all-containers"
@@ -253,7 +247,6 @@ count_names() {
 # ready_pods NAMESPACE/DAEMONSET: prints the nodes on which the DaemonSet's pod is Ready. A pod's name without its random ending must equal
 # the DaemonSet's name. A test of the prefix would not do, because the pods of cilium-operator also begin with `cilium`.
 ready_pods() {
-  # shellcheck disable=SC2016 # This variable is jq's.
   kube -n "${1%/*}" get pods -o json | jq -r --arg daemon "${1#*/}" '.items[]
     | select((.metadata.name | sub("-[^-]+$"; "")) == $daemon and any(.status.conditions[]?; .type == "Ready" and .status == "True")).spec.nodeName'
 }
