@@ -39,7 +39,7 @@ function compare(applied: Applied, before = ""): Promise<CheckedObjects> {
   const outputs = { create: "", stdin: assignments(applied) };
   const steps = new Map(["c-addons", "c-apply-manifests"].map((name) => [name, outputs]));
   return compareObjects(appliedManifests(stackState("c", steps)), async (APPLIED_MANIFESTS) => {
-    const program = `${scriptText("compare-objects")}${before}\nrun_step compare-objects`;
+    const program = `${scriptText("comparison.jq")}${scriptText("compare-objects")}${before}\nrun_step compare-objects`;
     const { code, stdout, stderr } = await api.bash(program, "", { APPLIED_MANIFESTS });
     if (code !== 0 || stderr !== "") throw new Failure(stderr);
     return stdout;

@@ -16,7 +16,7 @@ TRANSIENT_ERRORS='no matches for kind|failed calling webhook|conversion webhook|
 TRANSIENT_ERRORS+='|being terminated|is terminating|deadline exceeded|Timeout exceeded|[(]Timeout[)]'
 # kubectl prints such lines beside its errors, for example while an APIService is down.
 KUBECTL_NOISE='^([EWI][0-9]{4} |Warning: |ensure CRDs are installed|$)'
-# With `yes`, any field of the objects, except their names, may have a secret. So the API's answers stay out of logs and messages.
+# With `yes`, any field of a chart's objects, except their names, may have a secret. So the API's answers stay out of logs and messages.
 HAS_SECRETS=no
 # With `yes`, an owner also gets the objects that a release of kubeadm-ha has created without an annotation.
 ADOPTS=no

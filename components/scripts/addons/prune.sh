@@ -118,7 +118,7 @@ leaving_namespaces_and_crds() {
   done < <(among object kind 'Namespace CustomResourceDefinition' <<<"$3")
 }
 
-# retained_among OWNER ENTRIES: prints the entries of the retained objects. Each is taken from the end of FOUND, and so has the API's spelling.
+# retained_among OWNER ENTRIES: prints the entries of the retained objects. Each comes from FOUND, and so has the API's spelling.
 retained_among() {
   local entry found
   while read -r entry; do
@@ -269,7 +269,7 @@ is_deleted() {
   found=$(on_object get "$1" -o name) && [[ -z $found ]]
 }
 
-# warn_of_kept OWNER: warns of the objects that have left the manifests, but still exist. `addonsMayDelete` only applies to the owner `addons`.
+# warn_of_kept OWNER: warns of the objects that have left the manifests, but still exist. `addonsMayDelete` only applies to `addons`.
 warn_of_kept() {
   local how="use kubectl"
   [[ $1 != addons ]] || how="set addonsMayDelete: [$(awk 'NF && !seen[$0]++' <<<"$LACKING_TITLES" | paste -sd , | sed 's/,/, /g')]"

@@ -12,6 +12,5 @@ AFTER_FAILURE=uncordon_unless_half_changed
 main() {
   if uses_endpoint; then return; fi
   note "moving to $ENDPOINT"
-  # move_node only calls move_control_plane on a control plane node.
   move_node move_control_plane
 }

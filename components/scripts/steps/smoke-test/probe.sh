@@ -1,7 +1,5 @@
 # Runs the cluster's smoke test (cluster-smoke-test.sh) for `kubeadm-ha status --probe`, drills and maintenance. NODE_NAMES has a line for
 # each node that is not in maintenance. The step prints warnings about the checks that it has left out.
-# The smoke test reads the other parameters. POD_NETWORK says what it tests: `verify` tests the pod network, `enforcing` also tests
-# NetworkPolicy, and with `none` the test pods are placed but not started.
 # Uses lib/lib.sh (warn), smoke-test/check-results.sh (warn_of_skipped_checks).
 # Uses smoke-test/cluster-smoke-test.sh (require_cluster_works, require_endpoint), smoke-test/test-pods.sh (warn_of_full_nodes).
 : "${HOST_NAME:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${NODE_NAMES:?}"

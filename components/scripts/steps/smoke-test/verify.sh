@@ -25,8 +25,8 @@
 main() {
   local names control_planes peer_urls_in_maintenance
   peer_urls_in_maintenance=$(pick joined-node address mode=maintenance <<<"$NODES" | peer_urls)
-  names=$(joined_nodes name)
-  control_planes=$(joined_nodes 'name address' role=control-plane)
+  names=$(pick_joined name)
+  control_planes=$(pick_joined 'name address' role=control-plane)
   verify_api_servers "$control_planes"
   verify_versions
   verify_api_server_versions "$control_planes"
@@ -38,7 +38,7 @@ main() {
     verify_nodes_ready "$names"
     verify_daemons
   fi
-  with_addons_to_follow require_cluster_works "$(joined_nodes name mode!=maintenance)" "$ENDPOINT"
+  with_addons_to_follow require_cluster_works "$(pick_joined name mode!=maintenance)" "$ENDPOINT"
   verify_kubelet_clients "$control_planes"
   allow_node_smoke_tests
   # An external etcd was verified on its own hosts (reconcile-etcd-members), and by each API server that is ready. For an etcd that the user
@@ -75,13 +75,13 @@ summarize() {
     "unless you want that, for example after an interrupted \`kubeadm-ha maintenance\`: \`kubectl uncordon NAME\`"
 }
 
-# joined_nodes COLUMNS [CONDITION...]: picks from NODES, without the nodes that have never joined.
-joined_nodes() {
+# pick_joined COLUMNS [CONDITION...]: picks from NODES, without the nodes that have never joined.
+pick_joined() {
   pick joined-node "$1" uid!=- "${@:2}" <<<"$NODES"
 }
 
 in_maintenance() {
-  joined_nodes name mode=maintenance
+  pick_joined name mode=maintenance
   pick etcd-report name mode=maintenance <<<"$ETCD_MEMBERS"
 }
 
@@ -109,7 +109,7 @@ verify_versions() {
   versions=$(node_versions)
   index_by_name version node-version version "$versions"
   index_by_name held node-version version "$HELD_KUBELETS"
-  for name in $(joined_nodes name mode!=maintenance); do
+  for name in $(pick_joined name mode!=maintenance); do
     [[ ${version[$name]:-} != "${held[$name]:-v$KUBERNETES_VERSION}" ]] || continue
     wrong+=$'\n'"    $name: ${version[$name]:-no such Node}${held[$name]:+, but its pool has the kubeletVersion ${held[$name]#v}}" behind+=("$name")
   done
