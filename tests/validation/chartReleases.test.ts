@@ -97,7 +97,7 @@ const existing = (namespace: string): Promise<string> =>
 
 async function drift(addon: Addon): Promise<string[]> {
   const APPLIED_MANIFESTS = JSON.stringify([{ manager: "kubeadm-ha-addons", ...addon }]);
-  const text = `${scriptText("compare-objects")}\nrun_step compare-objects`;
+  const text = `${scriptText("comparison.jq")}${scriptText("compare-objects")}\nrun_step compare-objects`;
   const { stdout } = await api.bash(text, "", { APPLIED_MANIFESTS });
   return [...stdout.matchAll(/"result":"(\w+)"/g)].map(([, result = ""]) => result);
 }
