@@ -2,6 +2,7 @@
 import { join } from "node:path";
 
 import { warningsIn } from "../../components/programs/warnings";
+import { scriptText } from "../../components/programs/scriptFiles";
 import { yamlDocuments } from "../../components/text/yaml";
 import type { Addon, HookEvent } from "../../config/sources/addons";
 import { etcd } from "../../lab/build/recipes/programs";
@@ -11,7 +12,6 @@ import { buildFirst, buildReleasesFirst } from "../support/builtPrograms";
 import { Charts } from "../support/charts";
 import { succeeded, type Outcome } from "../support/sandbox";
 import { applyAddons } from "../support/sentAddons";
-import { scriptText } from "../support/stepContracts";
 
 jest.setTimeout(600_000);
 const releases = currentReleases.slice(0, 1);

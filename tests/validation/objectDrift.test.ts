@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { appliedManifests } from "../../cli/commands/drift/appliedManifests";
 import { compareObjects, type CheckedObjects } from "../../cli/commands/drift/objectDrift";
 import { podNetworkOf } from "../../components/network/podNetwork";
+import { scriptText } from "../../components/programs/scriptFiles";
 import { metricsServerManifest } from "../../components/render/addons/metricsServer";
 import { stackState } from "../../components/state/state";
 import { assignments } from "../../components/text/assignments";
@@ -17,7 +18,6 @@ import { keyPair } from "../support/keyPair";
 import { applyAddons, summarized } from "../support/sentAddons";
 import { specOf } from "../support/spec";
 import { stackFile } from "../support/stackFile";
-import { scriptText } from "../support/stepContracts";
 
 jest.setTimeout(600_000);
 const releases = currentReleases.slice(0, 1);
