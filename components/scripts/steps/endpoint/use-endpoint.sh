@@ -6,13 +6,11 @@
 # Uses node/servers.sh (move_node, uses_endpoint), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"
 
-# If the step fails, `die` calls this function, which uncordons the node.
 # shellcheck disable=SC2034 # die reads it.
 AFTER_FAILURE=uncordon_unless_half_changed
 
 main() {
   if uses_endpoint; then return; fi
   note "moving to $ENDPOINT"
-  # move_node only calls move_control_plane on a control plane node.
   move_node move_control_plane
 }
