@@ -108,7 +108,7 @@ function textAfter(path: string, text: string, plan: ConversionPlan): string {
   return namesKeyFiles ? withUsualKeys(text, plan) : text;
 }
 
-/** Replaces the plan's `keysDirectory` in a text with /etc/kubernetes/pki, as `with_usual_keys` in conversion.sh does. */
+/** Replaces the plan's `keysDirectory` in a text with /etc/kubernetes/pki, as `with_usual_keys` in layout.sh does. */
 function withUsualKeys(text: string, { keysDirectory }: ConversionPlan): string {
   if (keysDirectory === "") return text;
   // The directory must begin a path, and end at a slash or at the end of the path: /etc/ssl does not match in /etc/ssl2.

@@ -1,6 +1,10 @@
 # Applies the built-in add-on `ingress`, which is Traefik, after checking that Traefik can serve the cluster's Ingresses correctly.
 # The step apply-manifests and `kubeadm-ha status` use this file. The check exists because Traefik silently ignores many annotations of
 # other controllers. For example, it would serve an Ingress with another controller's allow list to everybody.
+# Uses addons/ingress.jq (JQ_INGRESS), addons/manifests.sh (apply_manifest), addons/workloads.sh (pause_unless), api/kube.sh (kube).
+# Uses api/nodes.sh (nodes_down), api/read-lists.sh (evaluate_lists, fetch_lists), lib/commands.sh (RUN_AGAIN, run_logged).
+# Uses lib/lib.sh (die, warn), lib/wait.sh (wait_until), lib/words.sh (last_error_line).
+# Reads the parameters INGRESS_RULES.
 
 # Traefik watches these resources of the Gateway API, and waits forever unless each has the version v1. All have it since Gateway API 1.5.
 GATEWAY_RESOURCES='backendtlspolicies gatewayclasses gateways grpcroutes httproutes referencegrants tlsroutes'

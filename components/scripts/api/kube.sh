@@ -61,7 +61,7 @@ api_answers() {
 
 # api_answers_with_ca CA-FILE HOST:PORT PATH [CURL-OPTION...]: does the same with this CA. The option `-m SECONDS` sets another time limit.
 api_answers_with_ca() {
-  [[ $(curl -s -o /dev/null -m "${API_SECONDS:-3}" -w '%{http_code}' --cacert "$1" "${@:4}" "https://$2$3") == 200 ]]
+  [[ $(curl -s -o /dev/null -m 3 -w '%{http_code}' --cacert "$1" "${@:4}" "https://$2$3") == 200 ]]
 }
 
 # embedded certificate|key KUBECONFIG: prints the client certificate or the key that is embedded in the kubeconfig.

@@ -1,8 +1,9 @@
 # Reads and deletes the cluster's Nodes.
+# Uses api/kube.sh (kube), api/node-version.jq (JQ_NODE_VERSION), lib/columns.jq (JQ_COLUMNS), lib/commands.sh (RUN_AGAIN, run_or_die).
+# Uses lib/records.sh (pick).
 
 # What node-version.jq gives in place of an invalid version.
 NO_VERSION=none
-VERSION_OF_NODE=$JQ_NODE_VERSION
 
 # node_versions: prints `NAME VERSION` for each Node (the layout `node-version` of lib/records.sh). The versions begin with a v.
 node_versions() {

@@ -1,4 +1,5 @@
 # Fetches lists of the API for `kubeadm-ha status` and the metrics, with curl, which starts much faster than kubectl.
+# Uses api/kube.sh (ADMIN_CONF, embedded), api/read-lists.jq (JQ_READ_LISTS), lib/lib.sh (LOG, PKI).
 
 # The administrator's certificate and key, once load_credential has read them.
 READ_CERTIFICATE='' READ_KEY=''

@@ -6,7 +6,6 @@ SIGNING_REQUESTS=/apis/certificates.k8s.io/v1/certificatesigningrequests
 SERVING_REQUESTS="$SIGNING_REQUESTS?fieldSelector=spec.signerName%3Dkubernetes.io/kubelet-serving"
 # This annotation says why a request was not approved (serving-approval.sh).
 OBJECTION_KEY=kubeadm-ha/not-approved
-STILL_WAITING="$JQ_SERVING_REQUESTS still_waiting"
 
 # waiting_requests: prints a line of JSON for each request that nobody has answered.
 waiting_requests() {

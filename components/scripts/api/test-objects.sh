@@ -1,5 +1,6 @@
 # Prints the JSON of the smoke test's pods and their DaemonSet, and recognizes the errors with which admission refuses them. In names,
-# "probe" means such a test pod. `kubeadm-ha adopt` sends this file to hosts that have no other script, so it uses neither jq nor lib.sh.
+# "probe" means such a test pod.
+# Exception for test-objects: `kubeadm-ha adopt` sends this file to hosts that may have no jq.
 
 # The name of the DaemonSet, and the label `app` of everything that the cluster's smoke test creates.
 PROBE=kubeadm-ha-verify

@@ -98,7 +98,7 @@ exec /usr/bin/ssh -i $folder/key -o IdentitiesOnly=yes -o BatchMode=yes -o Conne
 # restic_within SECONDS ARGUMENTS...: runs restic with a time limit, and with the host's HTTP proxy.
 restic_within() {
   (
-    PROXY_EXCEPTIONS=localhost use_proxy
+    use_proxy
     RESTIC_REPOSITORY=$(address_with_login) RESTIC_PASSWORD=${FORMER_PASSWORD:-${RESTIC_PASSWORD:-}} \
       timeout --kill-after=5 "$1" restic "${@:2}"
   )

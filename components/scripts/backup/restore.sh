@@ -4,7 +4,7 @@
 # Uses etcd/snapshots.sh (GET_ETCDUTL, can_restore, snapshot_names, snapshot_revision).
 # Uses lib/commands.sh (cannot_check, run_logged, run_or_die), lib/files.sh (contains, write_if_changed), lib/flush.sh (mark_done).
 # Uses lib/lib.sh (LIBRARY, LOG, STATE, as_number, die), lib/paths.sh (COMPLETE_DATA, ETCD_DATA, ETCD_MEMBER).
-# Uses lib/wait-and-print.sh (wait_and_print).
+# Uses lib/wait.sh (wait_for_output).
 # Reads the parameters FROM, RESTORE.
 
 # The data that restores have replaced are kept here, in a directory for each restore. Only the teardown deletes them.
@@ -206,7 +206,7 @@ is_restored() {
 # restore_state RESTORE HOSTS: prints `down` if etcd has no quorum, `restored` if its data come from this restore, and otherwise `works`. It
 # tries for a minute: etcd may lose its quorum at any moment, because a restore stops all other members at once.
 restore_state() {
-  wait_and_print 60 "etcd's record of restores" read_restore_state "$1" "$2"
+  wait_for_output 60 "etcd's record of restores" read_restore_state "$1" "$2"
 }
 
 die_without_restore_state() {

@@ -49,7 +49,7 @@ check_upgrade() {
     if (($(minor_of "$lowest") < minor)); then
       control_planes_left_behind
       workers_left_behind
-      ignored RemovedAPIs || removed_apis
+      ignored RemovedAPIs || removed_apis "$KUBERNETES_VERSION" "$MEMBERS"
     fi
   )
   [[ -z $problems ]] || die "these prevent the upgrade from Kubernetes $lowest to $KUBERNETES_VERSION:
@@ -227,17 +227,17 @@ etcd_release_problem() {
   fi
 }
 
-# removed_apis: reports APIs that the new version lacks, if clients have used them since an API server started.
+# removed_apis VERSION MEMBERS: reports APIs that this version of Kubernetes lacks, if clients have used them since an API server started.
 removed_apis() {
   local address minor resource version
   # Each API server has a metric for each deprecated API that was requested. sed turns such a line into `MINOR RESOURCE GROUP/VERSION`,
   # where MINOR is the release that removes the API.
-  for address in $(pick member address role=control-plane identity!=- <<<"$MEMBERS"); do
+  for address in $(pick member address role=control-plane identity!=- <<<"$2"); do
     ! api_answers "$address:6443" /readyz || kube --server="https://$address:6443" get --raw /metrics
   done |
     sed -nE 's/^apiserver_requested_deprecated_apis\{group="([^"]*)",removed_release="1\.([0-9]+)",resource="([^"]*)".*version="([^"]*)"\} 1$/\2 \3 \1\/\4/p' |
     sort -u | while read -r minor resource version; do
-    (($(as_number "$minor") > $(minor_of "$KUBERNETES_VERSION"))) ||
+    (($(as_number "$minor") > $(minor_of "$1"))) ||
       problem "clients have used $resource in $version since the API servers' last start, and 1.$minor has removed it\
  (when they are updated: kubernetes.ignorePreflightErrors: [RemovedAPIs])"
   done

@@ -1,7 +1,7 @@
 # The cluster's lock, which admits one disruptive operation at a time (docs/develop/design.md#the-clusters-lock). The lock is the Lease
 # kube-system/kubeadm-ha. These functions also run on control plane nodes that no stack has prepared, so they use only kubectl and kubeadm's
 # own credential. They read JSON without jq. HOLDER is the text that identifies a caller in the Lease, and LEASE its JSON.
-# Uses api/kube.sh (own_api_server), lib/lib.sh (as_number), lib/words.sh (last_error_line).
+# Uses api/kube.sh (own_api_server), lib/json.sh (json_object), lib/lib.sh (as_number), lib/words.sh (last_error_line).
 
 LEASES=/apis/coordination.k8s.io/v1/namespaces/kube-system/leases
 LEASE_CREDENTIAL=/etc/kubernetes/admin.conf
@@ -39,19 +39,17 @@ lease_is_unexpired() {
 
 # write_cluster_lock LEASE HOLDER SECONDS [RENEWAL-TIME]: creates or replaces the Lease, for a duration of SECONDS. The request has the
 # resourceVersion of LEASE, so the API refuses it if another caller has written the Lease since LEASE was read.
-# Exception for write_cluster_lock: a host that no stack has prepared has no jq.
+# A host that no stack has prepared has no jq.
 write_cluster_lock() {
   local lease=$1 holder=$2 seconds=$3 renewed=${4:-now}
-  local format=+%Y-%m-%dT%H:%M:%S.000000Z request=(create --raw "$LEASES") since
+  local format=+%Y-%m-%dT%H:%M:%S.000000Z request=(create --raw "$LEASES") since metadata spec
   since=$(date -u "$format")
   [[ -z $lease ]] || request=(replace --raw "$LEASES/kubeadm-ha")
   # A renewal keeps the time at which the holder has taken the lock.
   [[ $(lease_field "$lease" holderIdentity) != "$holder" ]] || since=$(lease_field "$lease" acquireTime)
-  ask_own_api "${request[@]}" -f - <<END
-{"apiVersion":"coordination.k8s.io/v1","kind":"Lease",
-"metadata":{"name":"kubeadm-ha","resourceVersion":"$(lease_field "$lease" resourceVersion)"},
-"spec":{"holderIdentity":"$holder","leaseDurationSeconds":$seconds,"acquireTime":"$since","renewTime":"$(date -u -d "$renewed" "$format")"}}
-END
+  metadata=$(json_object name=kubeadm-ha resourceVersion="$(lease_field "$lease" resourceVersion)")
+  spec=$(json_object holderIdentity="$holder" leaseDurationSeconds:="$seconds" acquireTime="$since" renewTime="$(date -u -d "$renewed" "$format")")
+  ask_own_api "${request[@]}" -f - <<<"$(json_object apiVersion=coordination.k8s.io/v1 kind=Lease metadata:="$metadata" spec:="$spec")"
 }
 
 # take_cluster_lock HOLDER SECONDS: takes or renews the lock, and prints a line with tabs between its fields:
@@ -104,5 +102,5 @@ end_cluster_lock() {
 
 # delete_cluster_lock LEASE: deletes the Lease, unless another caller has written it since LEASE was read.
 delete_cluster_lock() {
-  ask_own_api delete --raw "$LEASES/kubeadm-ha" -f - <<<"{\"preconditions\":{\"resourceVersion\":\"$(lease_field "$1" resourceVersion)\"}}"
+  ask_own_api delete --raw "$LEASES/kubeadm-ha" -f - <<<"$(json_object preconditions:="$(json_object resourceVersion="$(lease_field "$1" resourceVersion)")")"
 }

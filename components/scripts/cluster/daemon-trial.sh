@@ -1,6 +1,13 @@
 # Tries new settings of kube-proxy or the pod network on this node as a canary, before the other nodes get them. Kubernetes alone would roll
 # a DaemonSet out from node to node as soon as a pod has started, even if that pod breaks the network.
 # An argument OBJECTS has Kubernetes objects in JSON, a line each.
+# Uses addons/fields.sh (apply_fields), addons/manifests.sh (HAS_SECRETS, censor_chart_errors, manifest_fails, parse_manifest).
+# Uses api/kube.sh (ERROR_FILE, kube), cluster/daemon-trial.jq (JQ_DAEMON_TRIAL), lib/columns.jq (JQ_COLUMNS).
+# Uses lib/commands.sh (RUN_AGAIN, attempt, run_logged), lib/fault.sh (FAULT, fault), lib/files.sh (write_if_changed).
+# Uses lib/lib.sh (LOG, STATE, as_number, die, not_checked, note), lib/records.sh (pick), lib/wait.sh (wait_until).
+# Uses smoke-test/check-results.sh (has_only_skipped, skipped_checks, warn_of_skipped_checks).
+# Uses smoke-test/check-runner.sh (CHECK_SECONDS, await_steady_seconds, with_shorter_waits).
+# Uses smoke-test/cluster-smoke-test.sh (smoke_test_cluster), smoke-test/test-pods.sh (remove_probes).
 
 # try_on_this_node NAME SETTING MANIFEST: runs the trial if the manifest changes existing DaemonSets or their ConfigMaps. The other nodes
 # keep their pods until the caller applies the manifest. If this node does not work, the previous settings are put back, and the step ends.

@@ -2,6 +2,7 @@
 # It does not ping real pods, because a node may have none, and a NetworkPolicy may forbid the packets. Instead it pings an address that
 # the pod network gives each node itself. flannel with VXLAN and Cilium have such addresses.
 # Files on this host tell which pod network runs. A Node's annotations would not do, because those of an earlier network stay there.
+# Uses api/read-lists.sh (evaluate_lists, fetch_lists), cluster/pod-paths.jq (JQ_POD_PATHS), lib/columns.jq (JQ_COLUMNS), lib/lib.sh (LOG).
 
 runs_flannel() {
   [[ -f /run/flannel/subnet.env || -e /sys/class/net/flannel.1 ]]

@@ -4,6 +4,11 @@
 # - {"slow": ["nodes"]} if no answer comes within READ_SECONDS
 # - nothing after an error
 # With `resourceVersion=0` in a URL, the API server answers from its memory, not from etcd.
+# Uses api/kube.sh (ADMIN_CONF), api/node-version.jq (JQ_NODE_VERSION), api/read-lists.sh (evaluate_lists, fetch_lists, load_credential).
+# Uses api/serving-requests.sh (SERVING_REQUESTS), cluster/node-readings.jq (JQ_NODE_READINGS).
+# Uses cluster/pod-paths.sh (reach_pods, runs_flannel), cluster/readings.jq (JQ_READINGS), cluster/stuck-pods.jq (JQ_STUCK_PODS).
+# Uses control-plane/serving-approval.sh (approves_kubelets), lib/columns.jq (JQ_COLUMNS), lib/lib.sh (LOG, PKI), lib/ports.sh (tcp_open).
+# Uses network/pod-networks.sh (NETWORK_POD_LISTS), turns/survey.jq (JQ_SURVEY).
 
 # These ConfigMaps record the moves of volumes that have not ended (cli/commands/volumes/claims.ts).
 VOLUME_MOVES='/api/v1/namespaces/kube-system/configmaps?labelSelector=kubeadm-ha%2Fvolume-move'

@@ -37,10 +37,11 @@ LimitNOFILE=$OPEN_FILES"
 }
 
 # allows_open_files: succeeds if containerd's unit allows at least OPEN_FILES open files. containerd 1.x's packaged unit does by itself.
+# In a step without that parameter, such as a repair, any limit will do.
 allows_open_files() {
   local limit
   limit=$(systemctl show --property=LimitNOFILESoft --value containerd)
-  [[ $limit == infinity ]] || (($(as_number "${limit:-0}") >= OPEN_FILES))
+  [[ $limit == infinity ]] || (($(as_number "${limit:-0}") >= ${OPEN_FILES:-0}))
 }
 
 # configure_containerd_service: gives containerd the host's HTTP proxy, and makes it wait for /var/lib/containerd. It succeeds if a file has

@@ -1,5 +1,6 @@
 # A small HTTPS client for image registries, with which steps try logins and look for images. It uses openssl, because a host that is not
 # prepared yet may have no curl. A registry's login reaches openssl on standard input, never as an argument. No redirect is followed.
+# Uses lib/lib.sh (as_number).
 
 # A proxy's URL is [http://][USER:PASSWORD@]HOST:PORT. Group 3 is the user, 4 the password in percent-encoding, and 5 the proxy.
 PROXY_URL='^(http://)?(([^:]*):(.*)@)?([^@/]+)/?$'

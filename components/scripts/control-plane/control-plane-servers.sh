@@ -1,13 +1,22 @@
 # The part of a move to a new API endpoint that only a control plane node can do. It changes the `server` in the kubeconfigs of the node's
 # components, and in the kubeconfigs that the cluster's ConfigMaps contain. ENDPOINT is the new `host:port`.
 # Uses api/kube.sh (kube), control-plane/failover-server.sh (CHOSEN_SERVER_FILE, record_server, uses_server).
-# Uses control-plane/static-pods.sh (end_containers), lib/commands.sh (run_logged), lib/files.sh (contains), lib/lib.sh (note).
-# Uses node/servers.sh (MOVING_FILE, move_component, server_in, set_server).
+# Uses control-plane/static-pods.sh (end_containers), lib/commands.sh (run_logged), lib/files.sh (contains), lib/json.sh (json_object).
+# Uses lib/lib.sh (note), lib/paths.sh (KUBELET_CONF), node/servers.sh (MOVING_FILE, move_component, server_in, set_server).
 # Reads the parameters ENDPOINT.
 
 # This annotation on the ConfigMap kube-proxy says that the server has changed, and that kube-proxy has yet to restart. With it, the next
 # run still restarts kube-proxy if this run is interrupted.
 RESTART_DUE=kubeadm-ha/restart
+
+# move_to_endpoint: is the function for move_node that lets a node of either role use ENDPOINT.
+move_to_endpoint() {
+  if [[ $ROLE != worker ]]; then
+    move_control_plane
+  elif [[ $(server_in "$KUBELET_CONF") != "$ENDPOINT" ]]; then
+    move_component kubelet "$ENDPOINT"
+  fi
+}
 
 # move_control_plane: points the administrator's kubeconfigs at ENDPOINT, and the components at their own API server. It restarts the
 # controller manager and the scheduler if their server has changed.
@@ -49,7 +58,7 @@ move_kube_proxy() {
   local installed annotations
   installed=$(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o name)
   [[ -n $installed ]] || return 0
-  set_server_in_map kube-system kube-proxy kubeconfig.conf "{\"$RESTART_DUE\": \"due\"}"
+  set_server_in_map kube-system kube-proxy kubeconfig.conf "$(json_object "$RESTART_DUE=due")"
   annotations=$(kube -n kube-system get configmap kube-proxy --ignore-not-found -o 'jsonpath={.metadata.annotations}')
   [[ $annotations == *"$RESTART_DUE"* ]] || return 0
   note "restarting kube-proxy"

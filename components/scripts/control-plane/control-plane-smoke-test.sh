@@ -1,7 +1,7 @@
 # The smoke test of a control plane node whose static pods an update has replaced. The pods must serve and stay up, and the cluster must be
 # able to create and place (schedule) a pod through this API server.
 # Uses api/leases.sh (own_lease, wait_for_own_lease), control-plane/failover-server.sh (CHOSEN_SERVER_FILE).
-# Uses control-plane/static-pod-rollback.sh (failing_static_pod, last_error, wait_for_static_pods).
+# Uses control-plane/static-pod-rollback.sh (failing_static_pod, last_error, roll_back_manifests_and_die, wait_for_static_pods).
 # Uses control-plane/static-pods.sh (running_containers, static_pods, works), host/service-errors.sh (kubelet_error).
 # Uses lib/fault.sh (FAULT, fault), lib/paths.sh (KUBELET_CONF), lib/wait.sh (wait_until), smoke-test/check-results.sh (was_skipped).
 # Uses smoke-test/check-runner.sh (await_steady_seconds, with_api_server, with_shorter_waits).
@@ -20,6 +20,10 @@ FAILED=''
 check_control_plane_before_change() {
   if ! { works kube-apiserver && with_shorter_waits 30 control_plane_places_pods; }; then PLACED_PODS_BEFORE=no; fi
   was_skipped pods || ADMITTED_BEFORE=yes
+}
+
+smoke_test_control_plane_or_roll_back() {
+  smoke_test_control_plane || roll_back_manifests_and_die "${FAILED:?}" "$FAULT"
 }
 
 # smoke_test_control_plane: runs the smoke test. If a container restarts during the test, the test runs a second time, because the restart

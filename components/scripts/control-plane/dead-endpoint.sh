@@ -1,7 +1,7 @@
 # Lets a control plane node's kubelet start its static pods although the load balancer leads nowhere, as after a power failure of the site
 # or in a restore. After a boot, the kubelet asks the API for its Node before each attempt to mount a volume, and only a refused connection
 # fails at once (docs/develop/design.md#failover).
-# Uses api/kube.sh (api_answers), control-plane/static-pods.sh (running_containers), lib/lib.sh (PKI, SCRIPTS).
+# Uses api/kube.sh (api_answers_with_ca), control-plane/static-pods.sh (running_containers), lib/lib.sh (SCRIPTS).
 # Uses lib/paths.sh (KUBEADM_PKI, KUBELET_CONF, MANIFESTS), lib/ports.sh (has_address), lib/wait.sh (wait_until).
 # Uses node/servers.sh (server_in).
 
@@ -56,7 +56,7 @@ is_own_api_server() {
 }
 
 is_ready_at() {
-  PKI=$KUBEADM_PKI API_SECONDS=1 api_answers "$1" /readyz --local-port "$ENDPOINT_PROBE_PORTS"
+  api_answers_with_ca "$KUBEADM_PKI/ca.crt" "$1" /readyz -m 1 --local-port "$ENDPOINT_PROBE_PORTS"
 }
 
 # static_pods_run: succeeds if etcd and the API server run, as far as this node has manifests for them.

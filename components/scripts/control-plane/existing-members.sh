@@ -3,7 +3,7 @@
 # ADDRESSES are separated by spaces.
 # Uses control-plane/existing-etcd.sh (die_without_existing_etcd, existing_voters, first_key_at), etcd/etcdctl.sh (host_of).
 # Uses etcd/quorum.sh (describe_shortage, has_quorum, voters_in), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die), lib/ports.sh (has_address).
-# Uses lib/wait-and-print.sh (wait_and_print).
+# Uses lib/wait.sh (wait_for_output).
 
 # is_among ADDRESSES HOST...: succeeds if one of the HOSTs, each a name or an address, resolves to one of the ADDRESSES. If the ADDRESSES
 # include the machine that runs this script, all other addresses of this machine match too, because etcd may have a network of its own.
@@ -66,7 +66,7 @@ existing_etcd_survives() {
 # hosts' names, for the message.
 require_existing_majority() {
   local poll silent advice="first move your etcd's members to other hosts, or add members there"
-  poll=$(wait_and_print 120 "the members of your etcd" existing_etcd_survives "$2" "$3") && return
+  poll=$(wait_for_output 120 "the members of your etcd" existing_etcd_survives "$2" "$3") && return
   [[ -n $poll ]] || die_without_existing_etcd "it may not be able to do without $1"
   silent=$(silent_in "$poll")
   [[ -z $silent ]] || advice="see that these members serve, and that $HOST_NAME reaches them: $silent"

@@ -2,7 +2,7 @@
 # `failover: fast`. Normally that is the load balancer, so both keep working when their node's API server fails. But Kubernetes does not
 # allow them to use an API server of an older minor version, to which the load balancer may lead during an upgrade or a rollback. They then
 # use their node's own API server instead (docs/develop/design.md#failover).
-# Uses api/kube.sh (kube), api/leases.sh (renew_own_lease), api/nodes.sh (VERSION_OF_NODE).
+# Uses api/kube.sh (kube), api/leases.sh (renew_own_lease), api/node-version.jq (JQ_NODE_VERSION).
 # Uses control-plane/static-pods.sh (RENDERED, end_containers, replace_static_pods, running_containers), lib/baseline.sh (without_baseline).
 # Uses lib/files.sh (contains, write_if_changed), lib/lib.sh (STATE), lib/paths.sh (KUBELET_CONF), lib/versions.sh (minor_of).
 # Uses lib/wait.sh (wait_until), node/servers.sh (server_in, set_server, trusted_api_answers).
@@ -15,9 +15,9 @@ CHOSEN_SERVER_FILE=$STATE/failover-server
 # A Node has its kubelet's version, and that is enough, because a kubelet is never newer than its node's API server.
 allowed_server() {
   local has_older_node
-  # VERSION_OF_NODE defines jq's `node_version`. A version that cannot be read counts as older.
+  # A version that cannot be read counts as older.
   has_older_node=$(kube get nodes -l node-role.kubernetes.io/control-plane -o json |
-    jq -r --arg own "$HOST_NAME" --arg names "${2:-}" --argjson minor "$(minor_of "$KUBERNETES_VERSION")" "$VERSION_OF_NODE"'
+    jq -r --arg own "$HOST_NAME" --arg names "${2:-}" --argjson minor "$(minor_of "$KUBERNETES_VERSION")" "$JQ_NODE_VERSION"'
       def is_compared: .metadata.name | . != $own and ($names == "" or IN($names | splits(" ")));
       def kubelet_minor: first(node_version | split(".")[1] | tonumber?) // 0;
       any(.items[] | select(is_compared); kubelet_minor < $minor)') || return 1

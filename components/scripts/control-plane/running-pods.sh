@@ -3,7 +3,7 @@
 # Uses addons/manifests.sh (parse_manifest), control-plane/running-container.jq (JQ_RUNNING_CONTAINER).
 # Uses control-plane/static-pods.sh (running_containers, static_pods).
 # Uses control-plane/user-pods.sh (PRESENT_PODS, WANTED_PODS, parts_in, pods_in), lib/commands.sh (RUN_AGAIN), lib/lib.sh (STATE, die).
-# Uses lib/paths.sh (MANIFESTS, STOPPED_MANIFESTS), lib/wait-and-print.sh (wait_and_print).
+# Uses lib/paths.sh (MANIFESTS, STOPPED_MANIFESTS), lib/wait.sh (wait_for_output).
 
 # pod_in FILE: prints the manifest as JSON, and fails for a file that is no manifest. kubectl's errors are hidden: they may quote a secret.
 pod_in() {
@@ -56,7 +56,7 @@ require_running_as_written() {
   local name difference
   for name in $(static_pods); do
     # The kubelet may be replacing the pod, and gives an API server a minute to end.
-    difference=$(wait_and_print 120 "$name to follow its manifest" runs_as_written "$name") && continue
+    difference=$(wait_for_output 120 "$name to follow its manifest" runs_as_written "$name") && continue
     refuse_second_manifests
     die "$name does not run as $MANIFESTS/$name.yaml says: ${difference:-not checked, because containerd or kubectl fails}" \
       "see \`journalctl -u kubelet\` on this host, and restart the kubelet, then $RUN_AGAIN; the next control plane nodes were not changed"

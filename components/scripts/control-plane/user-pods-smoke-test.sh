@@ -4,7 +4,7 @@
 # Uses control-plane/user-pods.sh (PRESENT_PODS, USER_PODS, WANTED_PODS, copy_below, install_user_pods, parts_in, pods_in, put_pod_file).
 # Uses control-plane/user-pods.sh (replace_user_pods), lib/commands.sh (RUN_AGAIN, run_logged), lib/fault.sh (FAULT, fault).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (end_work, flush_to_disk), lib/lib.sh (LOG, die, note).
-# Uses lib/wait-and-print.sh (wait_and_print), lib/wait.sh (wait_until).
+# Uses lib/wait.sh (wait_for_output, wait_until).
 
 # While pods change, this directory keeps what a rollback needs:
 #   names   the pods that change
@@ -66,7 +66,7 @@ user_pods_work() {
   local containers failing
   containers=$(parts_in "$WANTED_PODS" container "$1")
   [[ -n $containers ]] || return 0
-  failing=$(wait_and_print 90 "the static pods" containers_stay_up "$containers") && return
+  failing=$(wait_for_output 90 "the static pods" containers_stay_up "$containers") && return
   fault "the container $failing of a static pod does not stay up; $(container_logs "$failing")"
 }
 

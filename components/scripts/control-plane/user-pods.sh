@@ -3,7 +3,7 @@
 # The stack file must name that address. It is not derived from the endpoint, which could resolve to a host's own address.
 # An argument NAMES has pods' names, separated by spaces or line breaks.
 # Uses api/cluster-record.sh (cluster_record), control-plane/static-pods.sh (end_containers, running_containers, without_kubelet).
-# Uses host/teardown-limits.sh (FOLDERS), lib/baseline.sh (access_of), lib/commands.sh (RUN_AGAIN, attempt, run_logged, run_or_die).
+# Uses host/teardown-limits.sh (remove_at_end), lib/baseline.sh (access_of), lib/commands.sh (RUN_AGAIN, attempt, run_logged, run_or_die).
 # Uses lib/files.sh (set_access, write_if_changed), lib/lib.sh (STATE, note), lib/paths.sh (MANIFESTS), lib/ports.sh (has_address).
 # Uses lib/wait.sh (wait_until).
 
@@ -206,7 +206,7 @@ remove_user_pods() {
     remove_pod_file "$path"
     # FOLDERS is the teardown's list of directories to remove. Only a directory below /etc, /opt or /srv is added, because others, such as
     # /srv itself or a user's home, were there before.
-    [[ ${path%/*} != /@(etc|opt|srv)/* ]] || FOLDERS+=("${path%/*}")
+    [[ ${path%/*} != /@(etc|opt|srv)/* ]] || remove_at_end "${path%/*}"
   done
   rm -f "$PRESENT_PODS"
 }

@@ -16,9 +16,8 @@
 # Uses etcd/voters.sh (can_lose_voters, correct_checkpoint, refuse_lost_voters), host/membership.sh (is_set_up, joined_before).
 # Uses lib/commands.sh (RUN_AGAIN), lib/files.sh (write_file), lib/flush.sh (end_work), lib/lib.sh (LOG, die, note).
 # Uses lib/paths.sh (FORMER_MANIFESTS, KUBEADM_PKI, MANIFESTS, STOPPED_MANIFESTS), lib/versions.sh (later_minor).
-# Uses lib/wait-and-print.sh (wait_and_print), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
-# Uses node/kubelet.sh (KUBELET_PACKAGES, kubelet_version), node/rejoin.sh (rejoin_control_plane, replace_kubelet_in_place).
-# Uses os/debian.sh (has_downloads).
+# Uses lib/wait.sh (wait_for_output, wait_until), lib/words.sh (in_one_line), node/kubelet.sh (KUBELET_PACKAGES, kubelet_version).
+# Uses node/rejoin.sh (rejoin_control_plane, replace_kubelet_in_place), os/debian.sh (has_downloads).
 
 # roll_back_kubelet CONFIG OWN-CONFIG PATCHES: takes only the kubelet back, and leaves the static pods to the normal update. It also
 # rewrites the ConfigMaps kubeadm-config and kubelet-config in the form that the older kubeadm can read, because the workers go back next.
@@ -117,7 +116,7 @@ reissue_kubelet_client() {
 await_former_kube_proxy() {
   local nodes
   later_minor "$1" "$KUBERNETES_VERSION" || return 0
-  nodes=$(wait_and_print 600 "kube-proxy's rollback" has_no_kube_proxy "$1") ||
+  nodes=$(wait_for_output 600 "kube-proxy's rollback" has_no_kube_proxy "$1") ||
     die "kube-proxy must not be newer than an API server, and is not back at $KUBERNETES_VERSION on: $(in_one_line "${nodes:-any node that the API shows}")" \
       "see \`kubectl -n kube-system rollout status daemonset kube-proxy\`, then $RUN_AGAIN; no API server was changed"
 }

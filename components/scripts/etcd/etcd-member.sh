@@ -4,7 +4,7 @@
 # Uses etcd/former-etcd.sh (refuse_former_etcd), lib/commands.sh (ETCD_IS_FULL, RUN_AGAIN, cannot_check, run_logged, run_or_die).
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (LOG, PKI, STATE, die), lib/members.sh (refuse_unknown_members).
 # Uses lib/paths.sh (ETCD_DATA, ETCD_MEMBER, ETCD_PKI), lib/records.sh (pick), lib/reload.sh (need_reload, write_unit).
-# Uses lib/wait-and-print.sh (wait_and_print).
+# Uses lib/wait.sh (wait_for_output).
 
 ETCD_SETTINGS=/etc/etcd/etcd.env
 ETCD_SERVICE=/etc/systemd/system/etcd.service
@@ -24,7 +24,7 @@ is_our_etcd() {
 
 # await_healthy_member HOSTS: prints the address of a member that serves, and fails if none does in time.
 await_healthy_member() {
-  wait_and_print 90 "etcd's quorum" healthy_member "$1"
+  wait_for_output 90 "etcd's quorum" healthy_member "$1"
 }
 
 # die_without_majority HOSTS: ends the step when no member serves, and reports how many of them run.

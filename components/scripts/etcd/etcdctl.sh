@@ -2,6 +2,7 @@
 # host that is not a member yet. A "voter" is a full member, and a "learner" a new member without a vote.
 # An argument ASKED is the address of the member that gets the request, which healthy_member finds. An argument HOSTS has a line that begins
 # with `NAME ADDRESS` for each host that may have a member.
+# Uses lib/lib.sh (LIBRARY, LOG, PKI, die), lib/paths.sh (ETCD_DATA), lib/ports.sh (tcp_open), lib/records.sh (among, except, pick).
 
 # The time limit of a call of etcdctl_at.
 ETCDCTL_SECONDS=20

@@ -3,7 +3,7 @@
 # forget_former_etcd, or return_former_files after a failure. Each function can run again after an interruption anywhere in this file
 # (docs/develop/design.md#taking-over-an-external-etcd).
 # Uses etcd/etcd-member.sh (ETCD_SETTINGS, configure_member, install_certificates), host/adoption.sh (BEFORE_ADOPTION).
-# Uses inspection/etcd-service.sh (etcd_data_folder, find_etcd_service), lib/commands.sh (RUN_AGAIN, cannot_check, run_logged).
+# Uses inspection/etcd-service.sh (etcd_data_folder, etcd_process, unit_of_process), lib/commands.sh (RUN_AGAIN, cannot_check, run_logged).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (LOG, STATE, die), lib/paths.sh (ETCD_DATA, ETCD_PKI).
 # Uses lib/schedule.sh (UNITS).
 
@@ -26,11 +26,10 @@ refuse_former_etcd() {
 
 # remember_former_etcd: records the user's service as it runs now.
 remember_former_etcd() {
-  local folder=''
-  # find_etcd_service sets ETCD_PROCESS_UNIT to the systemd unit of the running etcd.
-  if find_etcd_service; then folder=$(etcd_data_folder); fi
+  local folder='' process unit
+  if process=$(etcd_process) && unit=$(unit_of_process "$process"); then folder=$(etcd_data_folder); fi
   [[ -n $folder ]] || die "no systemd service runs etcd here, so there is no member to take over" "start your etcd, then $RUN_AGAIN"
-  write_if_changed "$FORMER_ETCD/service" 0600 "$ETCD_PROCESS_UNIT $(stat -c %u:%g "$folder/member") $folder"
+  write_if_changed "$FORMER_ETCD/service" 0600 "$unit $(stat -c %u:%g "$folder/member") $folder"
 }
 
 # former_unit: prints the name of the user's systemd unit.

@@ -1,7 +1,7 @@
 # Prepares a stacked or an external etcd for the stop of one of its members.
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, host_of, leads, member_ids, serves), etcd/quorum.sh (describe_shortage, judge_voters).
 # Uses etcd/voters.sh (correct_checkpoint, refuse_lost_voters), lib/commands.sh (RUN_AGAIN, attempt), lib/lib.sh (LOG, die, note).
-# Uses lib/records.sh (pick), lib/wait-and-print.sh (wait_and_print), lib/wait.sh (wait_until).
+# Uses lib/records.sh (pick), lib/wait.sh (wait_for_output, wait_until).
 
 # release_member ASKED HOSTS RULE [despite-lost-voters]: makes it safe to stop the member on this host; every planned stop begins here.
 # 1. It waits until RULE (quorum.sh) accepts the voters without this member.
@@ -11,7 +11,7 @@
 release_member() {
   local asked=$1 hosts=$2 rule=$3 despite_lost_voters=${4:-} id poll peer peers
   id=$(member_ids "$asked" "$ADDRESS")
-  poll=$(wait_and_print 120 "etcd's other members" judge_voters "$rule" "$asked" "$id") ||
+  poll=$(wait_for_output 120 "etcd's other members" judge_voters "$rule" "$asked" "$id") ||
     die "$(describe_shortage "$poll" "while $HOST_NAME restarts")" \
       "bring the others back, as \`kubeadm-ha status\` says, then $RUN_AGAIN; nothing was restarted"
   correct_checkpoint "$asked"

@@ -3,8 +3,7 @@
 # Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, is_learner, leaving_ids).
 # Uses etcd/quorum.sh (all_serve, can_shrink, describe_shortage, has_quorum, judge_voters, poll_voters, quorum_in, voters_in).
 # Uses etcd/release-member.sh (hand_over_leadership), etcd/snapshots.sh (snapshot_before), lib/commands.sh (RUN_AGAIN).
-# Uses lib/lib.sh (LOG, die, note), lib/ports.sh (tcp_open), lib/records.sh (among, pick), lib/wait-and-print.sh (wait_and_print).
-# Uses lib/wait.sh (wait_until).
+# Uses lib/lib.sh (LOG, die, note), lib/ports.sh (tcp_open), lib/records.sh (among, pick), lib/wait.sh (wait_for_output, wait_until).
 
 # refuse_majority_loss ASKED REPLACED ID...: ends the step if etcd would have no quorum without these voters. REPLACED names the members
 # whose machines this run replaces.
@@ -43,7 +42,7 @@ remove_members_at() {
 # remove_etcd_member ASKED ID NAME: removes the member, unless that would cost etcd its quorum. Before a voter goes, it takes a snapshot.
 remove_etcd_member() {
   local asked=$1 id=$2 name=$3 poll
-  poll=$(wait_and_print 60 "quorum without $name" removable "$asked" "$id") ||
+  poll=$(wait_for_output 60 "quorum without $name" removable "$asked" "$id") ||
     die "$(describe_shortage "$poll" "without $name")" "bring the others back first, then $RUN_AGAIN"
   is_learner "$asked" "$id" || snapshot_before "$asked" "the removal of $name"
   note "removing the etcd member $name ($id)"

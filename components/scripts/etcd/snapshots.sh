@@ -142,8 +142,8 @@ has_valid_checksum() {
 }
 
 # snapshot_revision FILE: prints the file's revision, and fails if the database is damaged. etcdutl checks all pages, and reads every key.
-# Damage can make it panic, loop or allocate without end, so its time and memory are limited. grep extracts the revision, because jq would
-# round a large number, or print it with an exponent.
+# Damage can make it panic, loop or allocate without end, so its time and memory are limited.
+# Exception for snapshot_revision: jq would round a large revision, or print it with an exponent.
 snapshot_revision() {
   local mib
   # etcdutl jumps around in the file, which is only fast once the file is in the page cache.

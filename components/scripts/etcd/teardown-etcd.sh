@@ -1,11 +1,12 @@
 # The part of the teardown for a host of an external etcd.
-# Uses etcd/etcd-user.sh (remove_etcd_user), host/teardown-folders.sh (empty), host/teardown-limits.sh (FOLDERS), lib/commands.sh (attempt).
+# Uses etcd/etcd-user.sh (remove_etcd_user), host/teardown-folders.sh (empty), host/teardown-limits.sh (remove_at_end).
+# Uses lib/commands.sh (attempt).
 
 # clean_etcd: removes the service, its programs, its user and its data. kubeadm never changes an external etcd, so without this a later
 # cluster would find the old data.
 clean_etcd() {
   # The teardown removes the directories in FOLDERS at its end. This one is only emptied here, because it may be a mount point.
-  FOLDERS+=(/var/lib/etcd)
+  remove_at_end /var/lib/etcd
   attempt systemctl disable --now etcd
   rm -f /etc/systemd/system/etcd.service /run/kubeadm-ha/etcd-start.env
   attempt systemctl daemon-reload

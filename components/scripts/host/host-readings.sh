@@ -1,5 +1,7 @@
 # Reads a host's clock, disks, certificates and more, for `kubeadm-ha status` and for the metrics. Each function read_* prints a line of JSON
 # (cli/shared/health/facts.ts), or nothing if this host has nothing to report.
+# Uses host/traces.sh (link_verdict), lib/dates.sh (epoch_seconds), lib/json.sh (json_list_under, json_object), lib/lib.sh (LOG, STATE).
+# Reads the parameters VOLUMES_DIRECTORY.
 
 read_time() {
   json_object time:="$EPOCHSECONDS"

@@ -24,8 +24,3 @@ is_step_running() {
   done
   return 1
 }
-
-# json_list LINES: prints names as a list in JSON. Load balancers have no jq.
-json_list() {
-  printf '[%s]' "$(sed '/^$/d; s/.*/"&"/' <<<"$1" | paste -sd,)"
-}

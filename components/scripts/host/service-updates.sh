@@ -45,15 +45,15 @@ outdated_services() {
   done <"$CLUSTER_SERVICES"
 }
 
-# find_outdated_services: sets OUTDATED_SERVICES to the list of outdated_services, or ends the step.
-find_outdated_services() {
-  OUTDATED_SERVICES=$(outdated_services) ||
+# outdated_services_or_die: prints outdated_services, or ends the step.
+outdated_services_or_die() {
+  outdated_services ||
     die "systemd does not say which services run" "try \`systemctl status\` on this host, then $RUN_AGAIN"
 }
 
-# find_held_updates: sets HELD_UPDATES to the pending updates of the exempted services. Ends the step if apt fails or takes over 120 s.
-find_held_updates() {
-  HELD_UPDATES=$(exempted_updates 120) ||
+# held_updates_or_die: prints the pending updates of the exempted services. Ends the step if apt fails or takes over 120 s.
+held_updates_or_die() {
+  exempted_updates 120 ||
     die "apt does not say which updates there are" "try \`apt-get upgrade --simulate\` on this host, then $RUN_AGAIN"
 }
 

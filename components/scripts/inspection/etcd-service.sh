@@ -17,12 +17,6 @@ unit_of_process() {
   sed -nE '\,^(0:|[0-9]+:name=systemd):.*\.service$, { s,.*/,,p; q; }' "$1/cgroup" 2>/dev/null || true
 }
 
-# find_etcd_service: sets ETCD_PROCESS_UNIT to the service's unit, or fails.
-find_etcd_service() {
-  local process
-  process=$(etcd_process) && ETCD_PROCESS_UNIT=$(unit_of_process "$process")
-}
-
 # etcd_variables PROCESS: prints the process's environment variables that configure etcd or Go's runtime.
 etcd_variables() {
   tr '\0' '\n' <"$1/environ" | grep -E '^(ETCD_|GO[A-Z]+=)' || true

@@ -22,3 +22,8 @@ json_list_under() {
   mapfile -t values
   ((${#values[@]} == 0)) || json_object "$1:=[${values[*]}]"
 }
+
+# json_list LINES: prints a list with each line that is not empty as a text.
+json_list() {
+  printf '[%s]' "$(sed '/^$/d; s/[^ -~]/?/g; s/["\\]/\\&/g; s/.*/"&"/' <<<"$1" | paste -sd,)"
+}

@@ -1,5 +1,6 @@
 # Reports which nodes serve the ports that a load balancer forwards (`loadBalancer.ports`), for `kubeadm-ha status` and the metrics. In the
 # configuration of HAProxy or nginx, each such port has a section called port-NAME.
+# Uses lib/json.sh (json_list_under, json_object), lib/lib.sh (LOG), lib/ports.sh (tcp_open).
 
 # port_states: prints `NAME NODE up` or `NAME NODE down` for each node of each forwarded port.
 port_states() {

@@ -4,11 +4,6 @@
 # Uses api/kube.sh (kube), host/teardown-folders.sh (unmount_below), lib/commands.sh (RUN_AGAIN, attempt), lib/lib.sh (LOG, die, note).
 # Uses network/network-firewall.sh (remove_chains, remove_sets, remove_tables), network/network-routes.sh (remove_routes).
 
-# This jq function says whether a pod's spec belongs to a pod network, whoever has installed it. Calico, Cilium, Multus and their like all
-# put their plugin or its configuration on the host.
-# shellcheck disable=SC2034 # steps use it
-INSTALLS_CNI='def installs_cni: any(.volumes[]?.hostPath.path | values; test("^/(etc|opt)/cni(/|$)"));'
-
 # network_daemons: prints the installed DaemonSets that Services and the pod network need on each node, as NAMESPACE/NAME.
 network_daemons() {
   local daemon found

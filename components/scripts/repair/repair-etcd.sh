@@ -8,8 +8,8 @@
 # Uses etcd/quorum.sh (describe_need, has_quorum, judge_voters), etcd/release-member.sh (hand_over_leadership).
 # Uses etcd/snapshots.sh (member_revision), lib/commands.sh (RUN_AGAIN, attempt, run_logged), lib/lib.sh (die).
 # Uses lib/paths.sh (COMPLETE_DATA, ETCD_DATA, MANIFESTS, STOPPED_MANIFESTS), lib/ports.sh (tcp_open), lib/records.sh (pick).
-# Uses lib/wait-and-print.sh (wait_and_print), lib/wait.sh (wait_until), node/node-baseline.sh (BASELINE_COPIES).
-# Uses repair/aside.sh (put_aside, refuse_mounts), repair/diagnose-etcd.sh (is_reported_corrupt).
+# Uses lib/wait.sh (wait_for_output, wait_until), node/node-baseline.sh (BASELINE_COPIES), repair/aside.sh (put_aside, refuse_mounts).
+# Uses repair/diagnose-etcd.sh (is_reported_corrupt).
 
 # guard_etcd HOSTS: ends the step unless the other members have quorum without this one, and agree on their data.
 guard_etcd() {
@@ -22,7 +22,7 @@ guard_etcd() {
   poll=$(judge_voters has_quorum "$asked" "${id:-none}") ||
     die "etcd would lose its quorum: $(describe_need "$poll"); no data were put aside" \
       "first bring the other members back, as \`kubeadm-ha status\` says, then $RUN_AGAIN"
-  hashes=$(wait_and_print 30 "the other members' hashes" others_agree "$asked") ||
+  hashes=$(wait_for_output 30 "the other members' hashes" others_agree "$asked") ||
     die "the other etcd members do not agree on their data, so this member may have the last good copy; no data were put aside:
 $hashes" "restore a snapshot, or the member that is right (kubeadm-ha/docs/repair/disaster-recovery.md)"
 }

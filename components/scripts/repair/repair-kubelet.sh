@@ -7,7 +7,7 @@
 # Uses control-plane/kubeadm-upgrade.sh (use_own_api_server), lib/commands.sh (RUN_AGAIN, attempt, run_logged, unmask).
 # Uses lib/files.sh (write_file, write_if_changed), lib/flush.sh (end_work), lib/lib.sh (die, note).
 # Uses lib/paths.sh (JOIN_CONF, KUBELET_CERTIFICATE, KUBELET_CONF, KUBELET_CONFIG_FILE), lib/wait.sh (wait_until).
-# Uses network/pod-networks.sh (INSTALLS_CNI), network/pod-range.sh (follow_pod_range).
+# Uses network/installs-cni.jq (JQ_INSTALLS_CNI), network/pod-range.sh (follow_pod_range).
 # Uses node/key-files.sh (KUBELET_RESTART, SIGNER_CERTIFICATE, trust_in_kubeconfigs).
 # Uses node/kubelet-certificates.sh (use_rotated_certificate), node/kubelet.sh (KUBEADM_FLAGS_FILE).
 # Uses node/node-baseline.sh (BASELINE_COPIES), node/patches.sh (write_patches).
@@ -104,7 +104,7 @@ repair_pod_network() {
   while read -r namespace name; do
     note "deleting the pod $namespace/$name"
     run_logged kube -n "$namespace" delete pod "$name" --wait=false --ignore-not-found
-  done < <(kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json | jq -r --arg time "${1:-}" "$INSTALLS_CNI"'.items[]
+  done < <(kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json | jq -r --arg time "${1:-}" "$JQ_INSTALLS_CNI"'.items[]
     | select($time == "" or .metadata.creationTimestamp < $time)
     | select(.metadata.ownerReferences[0].kind == "DaemonSet" and (.spec | installs_cni)) | "\(.metadata.namespace) \(.metadata.name)"')
 }

@@ -1,5 +1,9 @@
 # The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that API servers reach kubelets, as `kubectl logs` and `kubectl
 # exec` need it.
+# Uses api/cluster-record.sh (cluster_record), api/kube.sh (apply_objects), api/serving-requests.sh (pending_certificate_hint).
+# Uses api/test-objects.sh (probe_labels), lib/fault.sh (FAULT), lib/records.sh (pick), node/node-test-pod.sh (NODE_PROBE).
+# Uses smoke-test/check-results.sh (fail_check), smoke-test/check-runner.sh (all_pass, kube_at_tested_server).
+# Uses smoke-test/smoke-test.jq (JQ_SMOKE_TEST).
 
 # check_kubelets_answer NAMES: checks that an API server reaches the kubelets of these nodes. Nodes that are down are left out.
 check_kubelets_answer() {
@@ -17,7 +21,7 @@ kubelet_answers() {
 }
 
 # allow_node_smoke_tests: lets each node read the logs of its test pod, which are empty. By reading them, a worker checks that an API server
-# reaches its kubelet (node/node-smoke-test.sh).
+# reaches its kubelet (node/node-test-pod.sh).
 allow_node_smoke_tests() {
   local rules
   # The label `app` is left out, because what has it is deleted after each smoke test.

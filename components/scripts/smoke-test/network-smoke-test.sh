@@ -1,4 +1,8 @@
 # The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that the test pods reach each other with full-size packets.
+# Uses api/kube.sh (kube), lib/fault.sh (FAULT), lib/lib.sh (LOG, as_number), network/pod-networks.sh (NETWORK_DAEMONS, NETWORK_POD_LISTS).
+# Uses smoke-test/check-results.sh (fail_check), smoke-test/check-runner.sh (all_pass).
+# Uses smoke-test/test-pods.sh (in_own_probe, running_probes).
+# Reads the parameters POD_NETWORK_HELP.
 
 # check_pods_answer_pings NAMES: pings the test pods of these nodes from this node's test pod.
 check_pods_answer_pings() {

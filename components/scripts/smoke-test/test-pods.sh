@@ -1,5 +1,12 @@
 # The part of the cluster's smoke test (cluster-smoke-test.sh) that checks that the control plane does its work: a DaemonSet of test pods
 # ("probes") is accepted, its pods are created and placed, and they start. The later checks use these pods.
+# Uses api/kube.sh (ERROR_FILE, kube, with_final_errors).
+# Uses api/test-objects.sh (ADMISSION_REFUSES, PROBE, PROBE_SIZES, probe_daemon, probe_labels, probe_pod, refusal_in).
+# Uses lib/columns.jq (JQ_COLUMNS), lib/commands.sh (attempt), lib/fault.sh (FAULT, fault), lib/lib.sh (LOG, warn).
+# Uses lib/records.sh (among, except, pick), lib/wait.sh (wait_until), node/node-test-pod.sh (pod_process, sandbox_image).
+# Uses smoke-test/admission-faults.sh (EXEMPT_PROBES, fail_if_admission_is_cause, fail_with_write_error, failed_creation).
+# Uses smoke-test/check-results.sh (fail_check, skip_check, skip_if_refused).
+# Uses smoke-test/check-runner.sh (CHECK_SECONDS, are_all_down, kube_at_tested_server), smoke-test/smoke-test.jq (JQ_SMOKE_TEST).
 
 # shellcheck disable=SC2153 # test-objects.sh sets PROBE.
 # The label `run` of the present test pods, which tells them from those of an earlier test.

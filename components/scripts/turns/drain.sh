@@ -1,5 +1,9 @@
 # Drains a node by evicting its pods. `kubectl drain` is not used: it cannot hold a pod back, and gives up at some refusals. With a
 # kubelet's credential, it also fails when a pod has gone.
+# Uses api/api-requests.sh (api_get), api/kube.sh (kube, with_final_errors), lib/commands.sh (RUN_AGAIN), lib/fault.sh (FAULT, fault).
+# Uses lib/json.sh (json_object), lib/lib.sh (LOG, as_number, note), lib/wait.sh (awaiting, wait_until).
+# Uses lib/words.sh (first_lines, in_one_line, last_error_line), turns/selectors.jq (JQ_SELECTORS), turns/turn-rules.sh (ready_seconds).
+# Reads the parameters DRAIN_SECONDS.
 
 # evict_pods SUBJECT CHOOSER...: evicts pods until none is left, and retries each refusal. After DRAIN_SECONDS it fails, with the reason in
 # FAULT. SUBJECT names what is drained. In each round, the command CHOOSER decides about the pods. The first line that it prints is its
@@ -36,7 +40,7 @@ evict() {
   request=$(json_object apiVersion=policy/v1 kind=Eviction metadata:="$(json_object name="$2")" \
     deleteOptions:="$(json_object preconditions:="$(json_object uid="$3")")")
   # FINAL_ERRORS is the pattern of errors that `kube` does not retry, and `.` matches them all. evict_pods has its own retries.
-  if said=$(FINAL_ERRORS=. kube create --raw "/api/v1/namespaces/$1/pods/$2/eviction" -f - <<<"$request" 2>&1); then
+  if said=$(with_final_errors . kube create --raw "/api/v1/namespaces/$1/pods/$2/eviction" -f - <<<"$request" 2>&1); then
     note "evicted $1/$2"
     printf 'is ending'
   elif [[ $said == *'disruption budget'* ]]; then

@@ -1,7 +1,7 @@
 # Keeps a run from removing a node that has the only copy of a PersistentVolume's data, such as a local volume.
 # shellcheck disable=SC2016 # These variables are jq's.
-# Uses host/maintenance.sh (json_list), lib/commands.sh (RUN_AGAIN, cannot_check), lib/lib.sh (die, not_checked, warn).
-# Uses lib/wait.sh (wait_until), lib/words.sh (first_lines, in_one_line), turns/survey.sh (ask_survey, survey).
+# Uses lib/commands.sh (RUN_AGAIN, cannot_check), lib/json.sh (json_list), lib/lib.sh (die, not_checked, warn), lib/wait.sh (wait_until).
+# Uses lib/words.sh (first_lines, in_one_line), turns/survey.sh (ask_survey, survey).
 
 # check_volumes LEAVING LOST: ends the step if the leaving nodes have the only copy of a volume that the user has not given up. LOST has
 # those of the leaving nodes that are lost already, whose volumes only get a warning. Both arguments are names of nodes, a line each.

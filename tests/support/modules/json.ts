@@ -32,7 +32,9 @@ export function jsonFaults(scope: Scope): JsonFault[] {
       return splices ? "a value is spliced into a program of jq" : undefined;
     }
     if (!jsonKey.test(literal)) return undefined;
-    if (patterns.has(word)) return "JSON is searched as text";
+    // A log has lines of JSON among others, which only a search for etcd's key `level` finds.
+    if (patterns.has(word))
+      return literal.includes('"level":') ? undefined : "JSON is searched as text";
     return values.length > 0 || /%[sd]/.test(literal) ? "JSON is glued together" : undefined;
   };
   return nodesIn(scope.statements).flatMap((node) => {

@@ -22,14 +22,21 @@ export function breachesOf(modules: Modules): Breach[] {
       if (found === undefined) return [];
       const [rule, what] = found;
       const place = use.inside ?? "the file";
-      // An exception lets several files read a parameter, but none set it.
+      // To set a parameter takes an exception of its own.
       const subject = rule === 3 && !isRead(use) ? `${name}=` : name;
       return { rule, path: use.script.path, subject, what: `${place} ${what}` };
     }),
   );
-  const ofJson = modules.scripts.flatMap(({ path, jsonFaults }) =>
-    jsonFaults.map(({ inside = path, what }): Breach => ({ rule: 5, path, subject: inside, what })),
-  );
+  const ofJson = modules.scripts.flatMap(({ path, jsonFaults, exceptions }) => {
+    // An exception may name a whole script.
+    const script = exceptions.find((name) => path.endsWith(`/${name}.sh`));
+    return jsonFaults.map(({ inside = path, what }): Breach => ({
+      rule: 5,
+      path,
+      subject: script ?? inside,
+      what,
+    }));
+  });
   const all = [...ofVariables, ...floorBreaches(modules), ...ofJson];
   return [...new Map(all.map((breach) => [breachText(breach), breach])).values()];
 }

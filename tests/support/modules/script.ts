@@ -11,7 +11,7 @@ export interface Script extends ShellNames {
   readonly isEntry: boolean;
   readonly variables: readonly VariableUse[];
   readonly jsonFaults: readonly JsonFault[];
-  /** The variables and functions for which it has a line `# Exception for NAME: REASON`. */
+  /** The variables, functions and scripts for which it has a line `# Exception for NAME: REASON`. */
   readonly exceptions: readonly string[];
 }
 
@@ -24,6 +24,8 @@ export function readScript(path: string, text: string): Script {
     isEntry: names.defines.includes("main") || path.startsWith("launch/"),
     variables: scopes.flatMap(variableUses),
     jsonFaults: scopes.flatMap(jsonFaults),
-    exceptions: [...text.matchAll(/^ *# Exception for (\w+): \S/gm)].map(([, name = ""]) => name),
+    exceptions: [...text.matchAll(/^ *# Exception for ([\w=-]+): \S/gm)].map(
+      ([, name = ""]) => name,
+    ),
   };
 }

@@ -55,7 +55,8 @@ export function variableUses(scope: Scope): VariableUse[] {
       }
       if (node.Type === "DeclClause") {
         const names = (node.Args ?? []).flatMap(({ Name }) => (Name ? scope.textOf(Name) : []));
-        if (text.startsWith("export ")) return uses("export", ...names);
+        const gets = (variable: string): boolean => text.includes(` ${variable}=`);
+        if (text.startsWith("export ")) return uses("export", ...names.filter(gets));
         const isGlobal = scope.name === undefined || /^(readonly|declare -g)/.test(text);
         return uses(isGlobal ? "assign" : "local", ...names);
       }

@@ -13,7 +13,7 @@
 # Uses etcd/etcdctl.sh (etcdctl_at, serves), keys/cluster-keys.sh (grant_access), keys/restored-objects.sh (delete_outdated_objects).
 # Uses lib/commands.sh (cannot_check, run_logged), lib/files.sh (write_if_changed), lib/flush.sh (end_work).
 # Uses lib/lib.sh (LOG, STATE, die, note), lib/members.sh (new_record, replaced_members, wanted_members), lib/paths.sh (JOINED_FILE).
-# Uses lib/records.sh (except, pick), lib/wait-and-print.sh (wait_and_print), lib/wait.sh (wait_until), node/patches.sh (write_patches).
+# Uses lib/records.sh (except, pick), lib/wait.sh (wait_for_output, wait_until), node/patches.sh (write_patches).
 # Uses node/reset.sh (reset_kubeadm).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${ETCD_TOPOLOGY:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${PATCHES:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
@@ -34,7 +34,7 @@ main() {
 # cluster_is_restored: succeeds if the cluster's record has this restore's id. The step fails if the API runs but cannot be asked.
 cluster_is_restored() {
   local restored
-  restored=$(wait_and_print 60 "the cluster's record of restores" read_restored_cluster) ||
+  restored=$(wait_for_output 60 "the cluster's record of restores" read_restored_cluster) ||
     cannot_check "whether the cluster has been restored already: $(tail -n 1 "$LOG" | cut -c 1-300)" "let the API answer, or stop all API servers"
   [[ $restored == "$RESTORE" ]]
 }

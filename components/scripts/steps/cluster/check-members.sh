@@ -10,8 +10,7 @@
 # Uses lib/lib.sh (die, note).
 # Uses lib/members.sh (IF_SAME_MACHINE, new_record, recorded_address, refuse_unknown_members, removed_members, replaced_members).
 # Uses lib/members.sh (staying_members, superseded_members, wanted_members), lib/records.sh (among, except, index_by_name, pick).
-# Uses lib/wait-and-print.sh (wait_and_print), smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests).
-# Uses turns/leaving-volumes.sh (check_volumes).
+# Uses lib/wait.sh (wait_for_output), smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests), turns/leaving-volumes.sh (check_volumes).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${SETTINGS:?}" "${MEMBERS:?}" "${ETCD_TOPOLOGY:?}"
 : "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${IGNORED_CHECKS?}" "${NETWORK_PLUGIN:?}" "${OTHER_NETWORKS?}" "${CILIUM_SETTINGS?}"
 : "${EXEMPT_NAMESPACES:=}" "${ONLY_POD_SECURITY:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${INTERMEDIATE_ETCD:=}"
@@ -24,7 +23,7 @@ main() {
     return
   fi
   local id recorded wanted
-  id=$(wait_and_print 60 "the API" cluster_record clusterId) || die "the Kubernetes API does not answer through the load balancer" \
+  id=$(wait_for_output 60 "the API" cluster_record clusterId) || die "the Kubernetes API does not answer through the load balancer" \
     "bring back the load balancer and enough control plane nodes for etcd's quorum, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/repair/disaster-recovery.md"
   [[ $id == "$CLUSTER_ID" ]] || die "another cluster answers at the endpoint (id $id)" \
     "see that the endpoint leads to this stack's load balancer; no node was changed"

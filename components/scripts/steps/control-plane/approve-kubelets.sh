@@ -1,7 +1,7 @@
 # Approves the kubelets' requests for serving certificates (serving-approval.sh). systemd keeps this step running on the control plane
 # nodes. It must watch for requests, because a worker's update cannot call a control plane node, and no API server reaches that worker until
 # it has its certificate.
-# Uses api/api-requests.sh (curl_api), api/serving-requests.sh (SERVING_REQUESTS, STILL_WAITING).
+# Uses api/api-requests.sh (curl_api), api/serving-requests.jq (JQ_SERVING_REQUESTS), api/serving-requests.sh (SERVING_REQUESTS).
 # Uses control-plane/serving-approval.sh (answer_requests), lib/lib.sh (LOG, WITHOUT_LOCK).
 : "${HOST_NAME:?}"
 
@@ -20,8 +20,8 @@ main() {
 }
 
 # watch_requests: prints the waiting requests, and for half a minute each new one. A watch begins with an event ADDED for each object that
-# exists. STILL_WAITING is a jq filter that drops the answered requests (api/serving-requests.sh).
+# exists.
 watch_requests() {
   curl_api "$SERVING_REQUESTS&watch=true&timeoutSeconds=30" -N --connect-timeout 3 -m 40 |
-    TZ=UTC jq -c --unbuffered "select(.type == \"ADDED\").object | $STILL_WAITING"
+    TZ=UTC jq -c --unbuffered "$JQ_SERVING_REQUESTS"' select(.type == "ADDED").object | still_waiting'
 }

@@ -3,6 +3,28 @@
 # With the parameter ROLLBACK, the step instead goes back to the previous minor version (version-rollback.sh):
 # - `in-turns` downgrades only the kubelet, in a running cluster. A normal update downgrades the static pods later.
 # - `in-place` downgrades the kubelet and the static pods, during a restore of etcd.
+# Uses api/cluster-record.sh (other_control_planes), api/kube.sh (require_api_server).
+# Uses backup/upgrade-snapshots.sh (snapshot_before_version), cluster/check-upgrade.sh (etcd_release_changes).
+# Uses control-plane/control-plane-baseline.sh (add_control_plane_to_baseline, refresh_baseline_manifests).
+# Uses control-plane/control-plane-files.sh (WANTED_FILES, install_files, reads_changed_files).
+# Uses control-plane/control-plane-keys.sh (NEW_KEYS, apply_key_rotation_phase, install_keys).
+# Uses control-plane/control-plane-smoke-test.sh (check_control_plane_before_change, smoke_test_control_plane_or_roll_back).
+# Uses control-plane/control-plane-update.sh (keep_present_baseline, repair_and_run, update_node_and_kubelet_configmap, upload_configmap).
+# Uses control-plane/existing-etcd.sh (NEW_ETCD_CA).
+# Uses control-plane/failover-server.sh (replace_pods_and_set_server, return_to_chosen_server, server_for_update, uses_server).
+# Uses control-plane/kubeadm-certificates.sh (add_certificate_names, api_server_must_restart, renew_certificates).
+# Uses control-plane/kubeadm-certificates.sh (restart_with_renewed_certificates).
+# Uses control-plane/kubeadm-upgrade.sh (kubeadm_configmap_version, update_kubeadm_rbac, use_own_api_server).
+# Uses control-plane/login-kubeconfig.sh (KUBECONFIG_USER_FILE, login_user_kubeconfig, remove_login_kubeconfig).
+# Uses control-plane/render-static-pods.sh (SETTINGS_FILE, delete_rendered_files, render_manifests, verifies_kubelets).
+# Uses control-plane/running-pods.sh (require_running_as_written).
+# Uses control-plane/static-pod-rollback.sh (failing_static_pod, save_former_manifests, wait_for_static_pods).
+# Uses control-plane/static-pods.sh (RENDERED, add_wanted_files_to_rendered, static_pods, without_kubelet).
+# Uses control-plane/version-rollback.sh (await_former_kube_proxy, roll_back_in_place, roll_back_kubelet), etcd/etcdctl.sh (healthy_member).
+# Uses etcd/stacked-etcd.sh (die_without_stacked_member, release_stacked_member, stacked_hosts), lib/baseline.sh (BASELINES).
+# Uses lib/commands.sh (RUN_AGAIN), lib/flush.sh (end_work), lib/lib.sh (AFTER_FAILURE, LOG, PKI, die, note).
+# Uses lib/paths.sh (FORMER_MANIFESTS, MANIFESTS), node/key-files.sh (SIGNER_CERTIFICATE), node/kubelet.sh (kubelet_version).
+# Uses node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
 : "${CERTIFICATES_UNTIL:?}" "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}"
 : "${CONTAINERD_PACKAGE:?}" "${OPEN_FILES:?}" "${VERIFY_KUBELETS:=}" "${PROFILE:=}" "${PATCHES:=}" "${OWN_CONFIG:=}" "${KEYS_STAGE:=}"
@@ -114,7 +136,7 @@ update_static_pods() {
   # The directory FORMER_MANIFESTS keeps the previous manifests until the new pods pass the smoke test. An interrupted run may have left it.
   # A failed smoke test sets FAILED to the component, and FAULT to the reason.
   [[ -d $FORMER_MANIFESTS ]] || return 0
-  smoke_test_control_plane || roll_back_manifests_and_die "${FAILED:?}" "$FAULT"
+  smoke_test_control_plane_or_roll_back
   refresh_baseline_manifests
   end_work "$FORMER_MANIFESTS"
   # During a rotation of the CA, signer.crt has the CA that signs, and SIGNER_CERTIFICATE is the controller manager's copy of it. The step

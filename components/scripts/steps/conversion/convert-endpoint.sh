@@ -3,7 +3,7 @@
 # - `check`: tests that the node reaches the cluster at ENDPOINT, and changes nothing;
 # - `certify`: adds the endpoint to the API server's certificate;
 # - `use`: points the node's kubeconfigs at the endpoint.
-# Uses api/kube.sh (kube, retry_api), control-plane/control-plane-servers.sh (move_control_plane).
+# Uses api/kube.sh (kube, retry_api), control-plane/control-plane-servers.sh (move_to_endpoint).
 # Uses control-plane/kubeadm-certificates.sh (API_SERVER_CERTIFICATE, await_api_server_certificate, certificate_has).
 # Uses lib/commands.sh (RUN_AGAIN, cannot_check), lib/files.sh (write_if_changed), lib/lib.sh (LOG, STATE, WITHOUT_LOCK, die).
 # Uses lib/paths.sh (KUBELET_CONF), node/servers.sh (move_node).
@@ -81,5 +81,5 @@ add_endpoint_to_certificate() {
 switch_to_endpoint() {
   try_endpoint ask_endpoint_with_kubectl
   install -d -m 0700 "$STATE"
-  move_node move_control_plane
+  move_node move_to_endpoint
 }

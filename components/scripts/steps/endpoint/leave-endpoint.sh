@@ -3,6 +3,10 @@
 # give the previous endpoint up while pods depend on it (components/plan/endpoint.ts).
 # FORMER_PATTERN is a regular expression that finds the previous endpoint in a text. It is empty if only the load balancers have moved.
 # FORMER_ADDRESSES are the addresses at which only the previous load balancers answer.
+# Uses api/endpoint-users.jq (JQ_ENDPOINT_USERS), api/kube.sh (kube), api/nodes.sh (nodes_down), lib/columns.jq (JQ_COLUMNS).
+# Uses lib/commands.sh (RUN_AGAIN), lib/lib.sh (LOG, as_number, die, not_checked, warn), lib/wait.sh (wait_until).
+# Uses lib/words.sh (in_one_line), network/installs-cni.jq (JQ_INSTALLS_CNI), network/pod-networks.sh (network_daemons).
+# Uses turns/survey.sh (pages_of).
 : "${HOST_NAME:?}" "${ENDPOINT:?}" "${FORMER_ENDPOINT:?}" "${FORMER_PATTERN?}" "${FORMER_ADDRESSES?}"
 
 # The lowest number of old pods that wait_for_new_pods has seen so far.
@@ -40,7 +44,7 @@ bound_workloads() {
       jq -sc from_entries &&
       pages_of '/api/v1/pods?fieldSelector=status.phase%21%3DSucceeded%2Cstatus.phase%21%3DFailed&'
   } | jq -nr --arg pattern "$pattern" --arg former "$FORMER_ENDPOINT" --arg present "$ENDPOINT" --arg down "$down" \
-    "$JQ_COLUMNS$INSTALLS_CNI$JQ_ENDPOINT_USERS"' input as $maps | inputs | pods_on_living_nodes($down)
+    "$JQ_COLUMNS$JQ_INSTALLS_CNI$JQ_ENDPOINT_USERS"' input as $maps | inputs | pods_on_living_nodes($down)
     | select(has_former_variable($maps; $former; $present) or ((.spec | installs_cni) and pod_mentions_endpoint($maps; $pattern))).metadata
     | (.ownerReferences[0] // {kind: "Pod", name}) as $owner | "\($owner.kind | as_word) \(.namespace)/\($owner.name | as_word)"' | sort -u
 }

@@ -6,7 +6,7 @@
 
 main() {
   # A node that has moved already, or has not joined yet, needs no check.
-  if uses_endpoint; then return; fi
+  if uses_endpoint "$ENDPOINT"; then return; fi
   if [[ $ROLE == control-plane ]] && ! wait_until 10 "this host's API server" trusted_api_answers "$ADDRESS:6443"; then
     # This is no failure, because the run may go on to a restore that repairs this API server. Without a restore, the other nodes' checks
     # still test the endpoint before this node moves.

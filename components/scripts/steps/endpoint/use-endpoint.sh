@@ -2,7 +2,7 @@
 # containers keep running. On a control plane node, only the administrator's kubeconfigs need the endpoint. The kubelet, the controller
 # manager and the scheduler get the node's own API server, as with newer releases of kubeadm. But if `failover: fast` has pointed the
 # kubelet and the controller manager at the load balancer, these two get the new endpoint.
-# Uses control-plane/control-plane-servers.sh (move_control_plane), lib/lib.sh (AFTER_FAILURE, note).
+# Uses control-plane/control-plane-servers.sh (move_to_endpoint), lib/lib.sh (AFTER_FAILURE, note).
 # Uses node/servers.sh (move_node, uses_endpoint), node/update-node.sh (uncordon_unless_half_changed).
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"
 
@@ -10,7 +10,7 @@
 AFTER_FAILURE=uncordon_unless_half_changed
 
 main() {
-  if uses_endpoint; then return; fi
+  if uses_endpoint "$ENDPOINT"; then return; fi
   note "moving to $ENDPOINT"
-  move_node move_control_plane
+  move_node move_to_endpoint
 }

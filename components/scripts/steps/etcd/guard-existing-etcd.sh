@@ -5,7 +5,7 @@
 # - `return`: waits until the member on that host serves again.
 # Each succeeds at once if that host has no member.
 # Uses control-plane/existing-members.sh (existing_members_serve, require_existing_majority), lib/commands.sh (RUN_AGAIN), lib/lib.sh (die).
-# Uses lib/wait-and-print.sh (wait_and_print).
+# Uses lib/wait.sh (wait_for_output).
 : "${HOST_NAME:?}" "${ACTION:?}" "${GUARDED_NAME:?}" "${GUARDED_ADDRESS:?}" "${ETCD_ENDPOINTS:?}" "${ETCD_PREFIX:?}"
 
 RUN_AGAIN="run this command again"
@@ -18,7 +18,7 @@ main() {
     fault) require_existing_majority "$GUARDED_NAME" "$GUARDED_ADDRESS" no ;;
     return)
       # A member with gigabytes of data needs minutes to start.
-      clients=$(wait_and_print 300 "the etcd member on $GUARDED_NAME" existing_members_serve "$GUARDED_ADDRESS") ||
+      clients=$(wait_for_output 300 "the etcd member on $GUARDED_NAME" existing_members_serve "$GUARDED_ADDRESS") ||
         die "your etcd does not serve again at ${clients:-$ETCD_ENDPOINTS} after $GUARDED_NAME was out of service" \
           "start its member on $GUARDED_NAME, where \`journalctl -u etcd\` may say why it fails; then $RUN_AGAIN"
       ;;

@@ -4,6 +4,7 @@
 #   hold     makes the guard block the member, and prints `connections NUMBER`: how many connections the API server had to the member
 #   release  ends the block, and waits until the API server has reconnected; CONNECTIONS is the number that `hold` has printed
 # The defragmentation does not depend on either action, so they only warn if they do not succeed.
+# Uses guard/guards.sh (GUARD_HOLD, taken_out), lib/lib.sh (WITHOUT_LOCK, as_number, warn), lib/wait.sh (wait_until).
 : "${HOST_NAME:?}" "${ACTION:?}" "${MEMBER_NAME:?}" "${MEMBER_ADDRESS:?}" "${CONNECTIONS:=}"
 
 # The step does not take the host's lock, because the action `release` must not wait for another step.

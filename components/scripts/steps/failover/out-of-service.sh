@@ -3,6 +3,8 @@
 # these:
 # - `check` prints the pods that the taint would free, as NAMESPACE/NAME.
 # - `begin` sets the taint, and `end` removes it.
+# Uses api/kube.sh (kube), api/leases.sh (readiness_of), cluster/stuck-pods.jq (JQ_STUCK_PODS), lib/lib.sh (WITHOUT_LOCK, die).
+# Uses lib/ports.sh (is_silent).
 : "${HOST_NAME:?}" "${ACTION:?}" "${NODE:?}" "${NODE_ADDRESS:?}"
 
 # A run that waits for one of these pods may be holding this host's lock.

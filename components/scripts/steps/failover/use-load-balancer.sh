@@ -21,7 +21,7 @@ main() {
   wait_until 60 "the API at $NEW_SERVER" trusted_api_answers "$NEW_SERVER" ||
     die "the Kubernetes API does not answer this host at $NEW_SERVER; its kubelet was not changed" "see \`kubeadm-ha status\`, then $RUN_AGAIN"
   record_server "$NEW_SERVER"
-  ROLE=control-plane move_node move_to_new_server
+  move_node move_to_new_server
   [[ -n $FAILOVER_SERVER ]] || end_work "$CHOSEN_SERVER_FILE"
 }
 

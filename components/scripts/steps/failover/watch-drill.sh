@@ -11,6 +11,9 @@
 # - `end` ends the clients, and deletes the test pods.
 # INGRESS is the `host:port` of the ingress, and INGRESS_CONNECTIONS says how many clients keep a connection to it open.
 # The clients are programs of the host. All but those of the ingress run in a test pod's network namespace, so they need no image.
+# Uses api/kube.sh (kube), api/test-objects.sh (PROBE, probe_labels, probe_pod), lib/lib.sh (WITHOUT_LOCK, as_number, die).
+# Uses lib/wait.sh (wait_until), node/node-test-pod.sh (pod_process), smoke-test/drill-objects.jq (JQ_DRILL_OBJECTS).
+# Uses smoke-test/service-smoke-test.sh (dns_service), turns/survey.sh (ask_survey, survey).
 : "${HOST_NAME:?}" "${ACTION:?}" "${NODE:=}" "${LIMIT_SECONDS:=}" "${DNS_ADDRESS:=}" "${DNS_DOMAIN:=}" "${INGRESS:=}" "${INGRESS_CONNECTIONS:=}"
 
 export WITHOUT_LOCK=yes

@@ -12,9 +12,9 @@
 # Uses control-plane/existing-members.sh (require_existing_majority), control-plane/static-pods.sh (end_containers).
 # Uses control-plane/user-pods.sh (end_all_user_pods), etcd/etcdctl.sh (healthy_member), etcd/quorum.sh (has_quorum).
 # Uses etcd/release-member.sh (release_member), host/maintenance.sh (IN_MAINTENANCE, REBOOTING, RUN_MAINTENANCE_AGAIN, report_if_rebooting).
-# Uses host/service-updates.sh (find_held_updates, find_outdated_services, restart_one_by_one), lib/commands.sh (RUN_AGAIN, run_logged).
+# Uses host/service-updates.sh (held_updates_or_die, outdated_services_or_die, restart_one_by_one), lib/commands.sh (RUN_AGAIN, run_logged).
 # Uses lib/files.sh (write_if_changed), lib/flush.sh (flush_to_disk), lib/lib.sh (at_end, die), lib/ports.sh (tcp_open).
-# Uses lib/wait-and-print.sh (wait_and_print), lib/wait.sh (wait_until).
+# Uses lib/wait.sh (wait_for_output, wait_until).
 # Uses os/debian-updates.sh (finish_interrupted_updates, install_updates, install_updates_of, reboot_needed).
 # Uses turns/own-drain.sh (drain_this_node), turns/served-ports.sh (close_served_ports).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${PACKAGES:?}" "${REBOOT:?}" "${DRAIN_SECONDS:?}" "${MEMBERS?}" "${VIRTUAL_IP?}"
@@ -45,19 +45,21 @@ main() {
 }
 
 install_held_updates() {
-  find_held_updates
+  local held
+  held=$(held_updates_or_die) || exit
   # shellcheck disable=SC2086 # a list of names
-  [[ -z $HELD_UPDATES ]] || install_updates_of $HELD_UPDATES
+  [[ -z $held ]] || install_updates_of $held
 }
 
 # restart_outdated_services: restarts the running services that are outdated. A keepalived that this step has stopped stays stopped.
 restart_outdated_services() {
-  find_outdated_services
-  [[ -n $OUTDATED_SERVICES ]] || return 0
+  local outdated
+  outdated=$(outdated_services_or_die) || exit
+  [[ -n $outdated ]] || return 0
   # The other hosts are checked again, because the updates may have taken an hour.
   require_host_dispensable
   # shellcheck disable=SC2086 # a list of names
-  restart_one_by_one $OUTDATED_SERVICES
+  restart_one_by_one $outdated
 }
 
 # require_host_dispensable: ends the step unless the API and etcd keep working without this host. It accepts a cluster that is too small
@@ -73,7 +75,7 @@ require_host_dispensable() {
   fi
   # With one or two members, etcd has no quorum without this host in any case.
   (($(awk NF <<<"$MEMBERS" | wc -l) > 2)) || return 0
-  asked=$(wait_and_print 120 "another etcd member" healthy_member "$MEMBERS" "$ADDRESS") ||
+  asked=$(wait_for_output 120 "another etcd member" healthy_member "$MEMBERS" "$ADDRESS") ||
     die "no other etcd member serves" "bring the others back, then $RUN_AGAIN; nothing was restarted"
   release_member "$asked" "$MEMBERS" has_quorum
 }

@@ -2,6 +2,8 @@
 # not answer only causes a warning, because a mirror that is down must not keep a node from being replaced.
 # SERVERS has a line `NAME API-URL MIRRORING LOGIN CA` for each registry. MIRRORING is `mirrors` if the registry is a mirror or has one.
 # LOGIN (`user:password`) and CA are in Base64, or `-` for none.
+# Uses containerd/registry-client.sh (ask_registry, status_in, token_in_answer, token_service).
+# Uses lib/lib.sh (WITHOUT_LOCK, as_number, die, warn), lib/proxy.sh (use_proxy).
 : "${HOST_NAME:?}" "${SERVERS?}" "${PROXY_EXCEPTIONS:?}"
 
 # The step changes nothing, so it does not take the host's lock.

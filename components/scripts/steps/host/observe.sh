@@ -13,21 +13,21 @@
 # Uses cluster/pod-paths.sh (read_pod_paths), cluster/readings.sh (read_cluster_lists, read_key_replacement, read_kubelets, read_nodes).
 # Uses containerd/containerd-version.sh (CONTAINERD_TOML), containerd/drop-ins.sh (drop_in_problem).
 # Uses control-plane/certificate-dates.sh (stale_components), control-plane/running-pods.sh (second_manifests).
-# Uses etcd/etcd-disk.sh (read_etcd_disk), etcd/etcdctl.sh (etcdctl_at, host_of, limit_etcdctl).
+# Uses etcd/etcd-disk.sh (read_etcd_disk), etcd/etcdctl.sh (etcdctl_at, host_of, limit_etcdctl), etcd/member-status.jq (JQ_MEMBER_STATUS).
 # Uses etcd/snapshots.sh (backup_records, newest_record), etcd/voters.sh (lost_voters), guard/guards.sh (stopped_guards, taken_out).
 # Uses host/firewall.sh (firewall_is_missing).
 # Uses host/host-readings.sh (keepalived_in_fault, lacks_vrrp_socket, read_certificate_dates, read_disks, read_stood_down, read_time).
 # Uses host/host-readings.sh (read_volume_directories), host/local-volumes.sh (read_largest_volumes, read_volume_disk).
-# Uses host/maintenance.sh (IN_MAINTENANCE, is_step_running, json_list), host/service-updates.sh (outdated_services).
-# Uses host/traces.sh (read_changes, read_link, read_take_outs), lib/lib.sh (LIBRARY, LOG, PKI, WITHOUT_LOCK, owner).
-# Uses lib/ports.sh (has_address, tcp_open), load-balancer/backends.sh (server_states), load-balancer/forwarded-ports.sh (read_ports).
-# Uses os/debian-updates.sh (exempted_updates, reboot_needed).
+# Uses host/maintenance.sh (IN_MAINTENANCE, is_step_running), host/service-updates.sh (outdated_services).
+# Uses host/traces.sh (read_changes, read_link, read_take_outs), lib/json.sh (json_list, json_list_under, json_object).
+# Uses lib/lib.sh (LIBRARY, LOG, PKI, WITHOUT_LOCK, owner), lib/ports.sh (has_address, tcp_open), load-balancer/backends.sh (server_states).
+# Uses load-balancer/forwarded-ports.sh (read_ports), os/debian-updates.sh (exempted_updates, reboot_needed).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
 : "${READ_SECONDS:=}" "${INGRESS_RULES:=}" "${DEFAULT_CERTIFICATE:=}" "${ETCD_ENDPOINTS:=}" "${VOLUMES_DIRECTORY:=}"
 READ_SECONDS=${READ_SECONDS:-2}
 
-# The step changes nothing, so it does not take the host's lock. API_SECONDS is the time limit of requests to the API.
-export WITHOUT_LOCK=yes API_SECONDS=$READ_SECONDS
+# The step changes nothing, so it does not take the host's lock.
+export WITHOUT_LOCK=yes
 limit_etcdctl "$READ_SECONDS"
 
 main() {
@@ -85,7 +85,7 @@ ingresses() {
 
 # slow READING: reports that a reading has timed out.
 slow() {
-  printf '{"slow":["%s"]}\n' "$1"
+  json_object slow:="$(json_list "$1")"
 }
 
 # changes: reports whether a run, a backup, a maintenance or a deliberate fault of `kubeadm-ha drill` is under way on this host.
@@ -101,14 +101,14 @@ waiting() {
   local updates restarts reboot=false
   updates=$(exempted_updates "$1") && restarts=$(outdated_services) || return 0
   if reboot_needed; then reboot=true; fi
-  printf '{"waiting":{"updates":%s,"restarts":%s,"reboot":%s}}\n' "$(json_list "$updates")" "$(json_list "$restarts")" "$reboot"
+  json_object waiting:="$(json_object updates:="$(json_list "$updates")" restarts:="$(json_list "$restarts")" reboot:=$reboot)"
 }
 
 # kubelet_crashes: reports how often systemd has restarted the kubelet after an exit. A restart by hand resets the count to 0.
 kubelet_crashes() {
   local count
   count=$(systemctl show -p NRestarts --value kubelet 2>>"$LOG") || return 0
-  [[ $count != +([0-9]) ]] || printf '{"kubeletCrashes":%s}\n' "$count"
+  [[ $count != +([0-9]) ]] || json_object kubeletCrashes:="$count"
 }
 
 # wrong_drop_ins: reports a problem with containerd's drop-ins, if this host is a node. `owner` prints `CLUSTER-ID NAME ROLE`. jq keeps the
@@ -131,7 +131,7 @@ duplicate_manifests() {
 stale_certificates() {
   local found
   found=$(stale_components)
-  [[ -z $found ]] || printf '{"staleComponents":%s}\n' "$(json_list "$found")"
+  [[ -z $found ]] || json_object staleComponents:="$(json_list "$found")"
 }
 
 # for_part NAME COMMAND...: runs the command if this host has that part.
@@ -142,7 +142,7 @@ for_part() {
 # load_balancer: reports whether this host's load balancer answers, whether keepalived runs, has the virtual IP or cannot take it,
 # and which servers HAProxy sees as down. `down` is null if HAProxy gives no statistics. `timeout` exits with 124 after its time limit.
 load_balancer() {
-  local answers=false keepalived=false virtual_ip=false down='[]' fault=''
+  local answers=false keepalived=false virtual_ip=false down='[]' fault=() states
   if timeout "$READ_SECONDS" "$LIBRARY/check-load-balancer" once 2>>"$LOG"; then
     answers=true
   elif (($? == 124)); then
@@ -151,13 +151,13 @@ load_balancer() {
   if systemctl is-active -q keepalived; then keepalived=true; fi
   if [[ -n $VIRTUAL_IP ]] && has_address "$VIRTUAL_IP"; then virtual_ip=true; fi
   if [[ -n $VIRTUAL_IP && $keepalived == true && $virtual_ip == false ]]; then
-    if keepalived_in_fault; then fault=',"fault":true'; elif lacks_vrrp_socket; then fault=',"noSocket":true'; fi
+    if keepalived_in_fault; then fault=(fault:=true); elif lacks_vrrp_socket; then fault=(noSocket:=true); fi
   fi
   if [[ $answers == true && -n $BACKEND ]]; then
-    down=[$(server_states "$BACKEND" 2>>"$LOG" | awk '$2 == "DOWN" { printf "%s\"%s\"", comma, $1; comma = "," } END { exit !NR }')] ||
-      down=null
+    down=null
+    if states=$(server_states "$BACKEND" 2>>"$LOG") && [[ -n $states ]]; then down=$(json_list "$(awk '$2 == "DOWN" { print $1 }' <<<"$states")"); fi
   fi
-  printf '{"loadBalancer":{"answers":%s,"keepalived":%s,"virtualIp":%s,"down":%s%s}}\n' "$answers" "$keepalived" "$virtual_ip" "$down" "$fault"
+  json_object loadBalancer:="$(json_object answers:=$answers keepalived:=$keepalived virtualIp:=$virtual_ip down:="$down" "${fault[@]}")"
 }
 
 # api_server: reports whether this host's API server is ready. curl exits with 28 after its time limit.
@@ -165,13 +165,13 @@ api_server() {
   local code status=0 ready=false
   code=$(curl -s -o /dev/null -m "$READ_SECONDS" -w '%{http_code}' --cacert "$PKI/ca.crt" "https://$ADDRESS:6443/readyz") || status=$?
   [[ $code != 200 ]] || ready=true
-  if ((status == 28)); then slow apiServerReady; else printf '{"apiServerReady":%s}\n' "$ready"; fi
+  if ((status == 28)); then slow apiServerReady; else json_object apiServerReady:="$ready"; fi
 }
 
 # api_ready_without_etcd: reports if this host's API server is ready when its checks of etcd are left out. That tells a fault of etcd from a
 # fault of the API server.
 api_ready_without_etcd() {
-  if api_answers "$ADDRESS:6443" '/readyz?exclude=etcd&exclude=etcd-readiness'; then printf '{"readyApartFromEtcd":true}\n'; fi
+  if api_answers "$ADDRESS:6443" '/readyz?exclude=etcd&exclude=etcd-readiness' -m "$READ_SECONDS"; then printf '{"readyApartFromEtcd":true}\n'; fi
 }
 
 # existing_members: asks all ETCD_ENDPOINTS at the same time, and lists those that accept a connection.
@@ -187,21 +187,19 @@ existing_member() {
   local said serves=false
   tcp_open "$(host_of "$1")" "${1##*:}" || return 0
   if said=$(etcdctl_at "${1#https://}" get health --keys-only 2>&1) || [[ $said == *"permission denied"* ]]; then serves=true; fi
-  printf '{"url":"%s","serves":%s}\n' "$1" "$serves"
+  json_object url="$1" serves:=$serves
 }
 
 # guard_readings: reports the servers that this host's guards have taken out of service, and the guards that have stopped. Only control
-# plane nodes and load balancers have guards. awk writes the JSON, because a load balancer has no jq.
+# plane nodes and load balancers have guards.
 guard_readings() {
-  local stopped
+  local guard server reason stopped
   [[ $(owner) != *" "@(etcd|worker) ]] || return 0
-  taken_out | awk '/^[a-z]+ [A-Za-z0-9.-]+ [a-z-]+$/ {
-      all = all comma "{\"guard\":\"" $1 "\",\"server\":\"" $2 "\",\"reason\":\"" $3 "\"}"
-      comma = ","
-    }
-    END { if (all) print "{\"takenOut\":[" all "]}" }'
+  taken_out | sed -nE '/^[a-z]+ [A-Za-z0-9.-]+ [a-z-]+$/p' | while read -r guard server reason; do
+    json_object guard="$guard" server="$server" reason="$reason"
+  done | json_list_under takenOut
   stopped=$(stopped_guards)
-  [[ -z $stopped ]] || printf '{"stoppedGuards":%s}\n' "$(json_list "$stopped")"
+  [[ -z $stopped ]] || json_object stoppedGuards:="$(json_list "$stopped")"
 }
 
 # etcd_member: reports the status of this host's member, which answers without quorum too. A silent member is either slow or down.
@@ -221,21 +219,15 @@ connection_fails() {
 
 # member_status: prints the member's id, version, role, size and errors. sed turns the ids into strings, because jq would round them.
 member_status() {
-  etcdctl_at "$ADDRESS" endpoint status -w json | sed -E 's/("(member_id|leader)": *)([0-9]+)/\1"\3"/g' | jq -c '.[]?.Status | {etcd: {
-    id: .header.member_id,
-    version,
-    role: (if .isLearner then "learner" elif .leader == null then "leaderless"
-      elif .leader == .header.member_id then "leader" else "follower" end),
-    bytes: .dbSize,
-    quotaBytes: .dbSizeQuota,
-    errors: (.errors // [])}}'
+  etcdctl_at "$ADDRESS" endpoint status -w json | sed -E 's/("(member_id|leader)": *)([0-9]+)/\1"\3"/g' |
+    jq -c "$JQ_MEMBER_STATUS"' .[]?.Status | {etcd: member_status}'
 }
 
 # etcd_voters: reports the members that this host's etcd would not count as voters after its next start (voters.sh).
 etcd_voters() {
   local lost
   lost=$(lost_voters) || return 0
-  [[ -z $lost ]] || printf '{"lostVoters":%s}\n' "$(json_list "$lost")"
+  [[ -z $lost ]] || json_object lostVoters:="$(json_list "$lost")"
 }
 
 # backups: reports the time of the newest backup, and the time of each member's last backup. backup_records prints `MEMBER TIME …` lines.
@@ -244,6 +236,6 @@ backups() {
   records=$(backup_records "$ADDRESS" 2>>"$LOG") || return 0
   newest=$(newest_record <<<"$records")
   newest=${newest%% *}
-  printf '{"newestBackup":%s}\n' "${newest:-null}"
-  awk 'NF { all = all comma "\"" $1 "\":" $2; comma = "," } END { print "{\"lastBackups\":{" all "}}" }' <<<"$records"
+  json_object newestBackup:="${newest:-null}"
+  jq -Rnc '{lastBackups: ([inputs | split(" ") | select(length > 1) | {(.[0]): (.[1] | tonumber)}] | add // {})}' <<<"$records"
 }

@@ -10,8 +10,9 @@
 # - `begun`: this host's maintenance was interrupted, so the file IN_MAINTENANCE still exists.
 # - `asked`: a `--reboot always` has not finished with this host.
 # - `reboot`, `updates`, `restarts`: whether to reboot, the number of updates, and the services to restart.
-# Uses host/maintenance.sh (IN_MAINTENANCE, REBOOT_ASKED, RUN_MAINTENANCE_AGAIN, json_list).
-# Uses host/service-updates.sh (find_held_updates, find_outdated_services), lib/commands.sh (RUN_AGAIN), lib/lock.sh (use_lock).
+# Uses host/maintenance.sh (IN_MAINTENANCE, REBOOT_ASKED, RUN_MAINTENANCE_AGAIN).
+# Uses host/service-updates.sh (held_updates_or_die, outdated_services_or_die), lib/commands.sh (RUN_AGAIN).
+# Uses lib/json.sh (json_list, json_object), lib/lock.sh (use_lock).
 # Uses os/debian-updates.sh (pending_updates, reboot_needed, refresh_package_lists, unfinished_updates).
 : "${HOST_NAME:?}" "${PACKAGES:?}" "${REBOOT:?}" "${ROUND:=}"
 
@@ -21,7 +22,7 @@ RUN_AGAIN=$RUN_MAINTENANCE_AGAIN
 use_lock plan
 
 main() {
-  local begun=false asked=false reboot=false updates=0
+  local begun=false asked=false reboot=false updates=0 held outdated
   [[ $REBOOT != ask ]] || printf %s "$ROUND" >"$REBOOT_ASKED"
   if [[ $PACKAGES == yes ]]; then
     refresh_package_lists
@@ -30,16 +31,20 @@ main() {
     updates=$(unfinished_updates | wc -l)
     # apt may refuse to answer until an interrupted installation is finished.
     if ((updates == 0)); then
-      find_current_held_updates
-      updates=$(wc -w <<<"$HELD_UPDATES")
+      held=$(held_updates_or_die) || exit
+      # The servers may no longer have the packages of the cached lists. A host without such updates contacts no server.
+      if [[ -n $held ]]; then
+        refresh_package_lists
+        held=$(held_updates_or_die) || exit
+      fi
+      updates=$(wc -w <<<"$held")
     fi
   fi
-  find_outdated_services
+  outdated=$(outdated_services_or_die) || exit
   [[ ! -e $IN_MAINTENANCE ]] || begun=true
   if is_reboot_asked; then asked=true; fi
   if reboot_needed || [[ $REBOOT != needed && -e $REBOOT_ASKED ]]; then reboot=true; fi
-  printf '{"begun":%s,"asked":%s,"reboot":%s,"updates":%d,"restarts":%s}\n' \
-    "$begun" "$asked" "$reboot" "$updates" "$(json_list "$OUTDATED_SERVICES")"
+  json_object begun:=$begun asked:=$asked reboot:=$reboot updates:="$updates" restarts:="$(json_list "$outdated")"
 }
 
 # is_reboot_asked: succeeds if a `--reboot always` for the same hosts has not finished with this host.
@@ -48,13 +53,4 @@ is_reboot_asked() {
   # A mark that is older than a week is ignored, because a new call is then meant for other updates. After a reboot the mark is gone, but
   # IN_MAINTENANCE has `reboot=yes` until the host is back in service.
   [[ -n $(find "$REBOOT_ASKED" -mtime -7 2>/dev/null || true) ]] || grep -qsx reboot=yes "$IN_MAINTENANCE"
-}
-
-# find_current_held_updates: sets HELD_UPDATES. If the cached package lists show any held updates, it refreshes the lists and looks again,
-# because the servers may no longer have the packages of older lists. So a host without such updates contacts no server.
-find_current_held_updates() {
-  find_held_updates
-  [[ -n $HELD_UPDATES ]] || return 0
-  refresh_package_lists
-  find_held_updates
 }

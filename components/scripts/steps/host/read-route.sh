@@ -147,8 +147,5 @@ used_apis() {
   members=$(cluster_record members 2>/dev/null || true)
   [[ -n $members ]] || die "not checked: whether clients use APIs that $ITEMS lacks, because the Kubernetes API does not answer" \
     "see \`kubeadm-ha status\`, repair the cluster, then try again"
-  # These variables are not set in front of the call: that would export them, and a large cluster's list is too long for the environment.
-  # shellcheck disable=SC2034 # removed_apis reads them
-  local MEMBERS=$members KUBERNETES_VERSION=$ITEMS
-  removed_apis
+  removed_apis "$ITEMS" "$members"
 }

@@ -3,16 +3,17 @@
 # - what waits for `kubeadm-ha maintenance`, when this host's first certificate expires, and when etcd's newest backup was created;
 # - which nodes serve the forwarded ports, and which servers the guards have taken out of service;
 # - on a control plane node, the state of the cluster's own pods, and whether the nodes take pods and can be reached.
-# Uses cluster/pod-paths.sh (read_pod_paths), cluster/readings.sh (read_nodes, read_system_pods, read_waiting_pods).
-# Uses etcd/etcdctl.sh (limit_etcdctl), etcd/snapshots.sh (backup_records, newest_record), guard/guards.sh (stopped_guards, taken_out).
+# Uses cluster/metrics.jq (JQ_METRICS), cluster/pod-paths.sh (read_pod_paths).
+# Uses cluster/readings.sh (read_nodes, read_system_pods, read_waiting_pods), etcd/etcdctl.sh (limit_etcdctl).
+# Uses etcd/snapshots.sh (backup_records, newest_record), guard/guards.sh (stopped_guards, taken_out).
 # Uses host/firewall.sh (FIREWALL_RULES, firewall_is_missing), host/host-readings.sh (certificate_dates, first_authority, first_expiry).
 # Uses host/monitoring.sh (OWN_METRICS), host/service-updates.sh (outdated_services), lib/files.sh (write_if_changed).
 # Uses lib/lib.sh (LIBRARY, LOG, STATE, WITHOUT_LOCK, owner), load-balancer/forwarded-ports.sh (port_metrics).
 # Uses os/debian-updates.sh (exempted_updates, reboot_needed).
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
-# The step does not take the host's lock, so that metrics are also written while another step runs. READ_SECONDS is the time limit of
-# requests to the API.
+# The step does not take the host's lock, so that metrics are also written while another step runs.
+# Exception for READ_SECONDS=: systemd starts this step without it, and `status` may leave it out.
 export WITHOUT_LOCK=yes READ_SECONDS=5
 limit_etcdctl 5
 
@@ -48,7 +49,8 @@ metrics() {
   fi
   # The role comes from the marker, not from a parameter, because the timer may still run with the parameters of an earlier release.
   if [[ $(owner) == *" control-plane" ]]; then
-    cat <(read_system_pods | pod_metrics) <(cat <(read_nodes) <(read_waiting_pods) <(read_pod_paths) | node_metrics)
+    cat <(read_system_pods | jq -r "$JQ_METRICS"' pod_metrics') \
+      <(cat <(read_nodes) <(read_waiting_pods) <(read_pod_paths) | jq -rs "$JQ_METRICS"' node_metrics')
   fi
 }
 
@@ -77,33 +79,6 @@ guard_metrics() {
   name=kubeadm_ha_guard_stopped
   printf '# HELP %s This guard is installed, and does not run.\n# TYPE %s gauge\n' $name $name
   stopped_guards | sed -nE 's/^[a-z]+$/'$name'{guard="&"} 1/p'
-}
-
-# pod_metrics: turns the JSON of read_system_pods into two metrics for each pod: readiness and restarts.
-pod_metrics() {
-  jq -r '.pods | values | map(.labels = "{pod=\"\(.name)\",app=\"\(.app)\",node=\"\(.node // "")\"}") |
-    "# HELP kubeadm_ha_pod_ready Whether a pod of the control plane, DNS or the network is ready.\n# TYPE kubeadm_ha_pod_ready gauge",
-    (.[] | "kubeadm_ha_pod_ready\(.labels) \(if .ready then 1 else 0 end)"),
-    "# HELP kubeadm_ha_pod_restarts_total How often it has restarted.\n# TYPE kubeadm_ha_pod_restarts_total counter",
-    (.[] | "kubeadm_ha_pod_restarts_total\(.labels) \(.restarts)")'
-}
-
-# node_metrics < READINGS: turns the JSON about nodes and pods into three metrics. A node that is not Ready is left out, because it has an
-# alert of its own.
-# - node_pressure has each node's conditions, such as DiskPressure.
-# - pods_reachable comes from `podsReached`, which says for each node whether this host reaches its pods.
-# - pods_without_node counts `unplacedPods`, which the scheduler cannot place. It is 0 unless a cordon or a taint (`closedBy`) closes every
-#   Ready node.
-node_metrics() {
-  jq -rs 'def gauge(name; help): "# HELP kubeadm_ha_\(name) \(help)\n# TYPE kubeadm_ha_\(name) gauge";
-    add | select(.nodes) | .podsReached as $reached | (.nodes | map(select(.ready))) as $ready |
-    gauge("node_pressure"; "Whether a node lacks disk space, memory or process ids."),
-    ($ready[] | ("DiskPressure", "MemoryPressure", "PIDPressure") as $condition
-      | "kubeadm_ha_node_pressure{node=\"\(.name)\",condition=\"\($condition)\"} \(if any(.pressure[]?; . == $condition) then 1 else 0 end)"),
-    gauge("pods_reachable"; "Whether this host reaches a node through the pod network."),
-    ($ready[].name | select($reached[.] != null) | "kubeadm_ha_pods_reachable{node=\"\(.)\"} \(if $reached[.] then 1 else 0 end)"),
-    gauge("pods_without_node"; "How many ordinary pods wait while no node accepts ordinary pods."),
-    (.unplacedPods | values | "kubeadm_ha_pods_without_node \(if all($ready[]; .closedBy) then length else 0 end)")'
 }
 
 # gauge NAME MEANING SECONDS: prints a metric whose value is a point in time.

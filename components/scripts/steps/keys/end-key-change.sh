@@ -5,6 +5,11 @@
 # refresh it for hours (Calico: 6 to 12), or ever. With old keys in that kubeconfig, no pod could start after the next phase.
 # KEYS_STAGE counts the cluster's changes of keys. REPLACED names the keys that are rotated. PODS_DEPEND_ON is the key whose old version
 # running pods may still use: `ca`, `sa` (service accounts), or empty.
+# Uses addons/manifests.sh (OWNER_ANNOTATION), api/cluster-record.sh (cluster_record, write_cluster_record), api/kube.sh (kube).
+# Uses cluster/node-dns.sh (NODE_DNS_NAME), control-plane/failover-server.sh (CHOSEN_SERVER_FILE), lib/commands.sh (RUN_AGAIN, run_logged).
+# Uses lib/lib.sh (LOG, die, not_checked, note, warn), lib/wait.sh (wait_until), lib/words.sh (in_one_line).
+# Uses network/installs-cni.jq (JQ_INSTALLS_CNI), network/pod-networks.sh (network_daemons), turns/clearance.sh (old_key_cutoff_time).
+# Uses turns/survey.sh (ask_survey, survey, survey_pods_in).
 : "${HOST_NAME:?}" "${KEYS_STAGE:?}" "${PHASE:?}" "${REPLACED?}" "${PODS_DEPEND_ON?}"
 
 # While require_new_pods waits: the Ready nodes that still have an old pod, and the lowest number of them so far.
@@ -23,7 +28,7 @@ main() {
 
 # cni_daemons: prints the DaemonSets of all pod networks, as NAMESPACE/NAME.
 cni_daemons() {
-  kube get daemonsets -A -o json | jq -r "$INSTALLS_CNI"' .items[]
+  kube get daemonsets -A -o json | jq -r "$JQ_INSTALLS_CNI"' .items[]
     | select(.spec.template.spec | installs_cni) | "\(.metadata.namespace)/\(.metadata.name)"'
 }
 

@@ -5,9 +5,8 @@
 # A log only counts as proof of damage if the part has crashed, because a slow etcd also logs words such as `data_corruption`.
 # WAIT_SECONDS is the time that the parts get to start. MEMBERS lists the hosts with an etcd member, and is empty if this host has none.
 # NOW is the time on the user's machine, for examine_clock. With CLUSTER_ID, examine_machine checks that the host is the stack's.
-# Uses etcd/etcdctl.sh (limit_etcdctl), host/maintenance.sh (IN_MAINTENANCE), lib/lib.sh (WITHOUT_LOCK).
-# Uses lib/wait-and-print.sh (wait_and_print), repair/binaries.sh (examine_binaries).
-# Uses repair/diagnose-control-plane.sh (examine_certificates, examine_static_pods).
+# Uses etcd/etcdctl.sh (limit_etcdctl), host/maintenance.sh (IN_MAINTENANCE), lib/lib.sh (WITHOUT_LOCK), lib/wait.sh (wait_for_output).
+# Uses repair/binaries.sh (examine_binaries), repair/diagnose-control-plane.sh (examine_certificates, examine_static_pods).
 # Uses repair/diagnose-etcd.sh (examine_etcd, examine_member_certificates).
 # Uses repair/diagnose-host.sh (REPAIR, examine_clock, examine_disks, examine_load_balancer, examine_machine, examine_standing).
 # Uses repair/diagnose-node.sh (examine_containerd, examine_kubelet, examine_node, report_empty_dirs), repair/findings.sh (report_cause).
@@ -19,7 +18,7 @@ limit_etcdctl 3
 
 main() {
   local found
-  found=$(wait_and_print "${WAIT_SECONDS:-0}" "the host's parts" has_settled) || true
+  found=$(wait_for_output "${WAIT_SECONDS:-0}" "the host's parts" has_settled) || true
   [[ -z $found ]] || printf '%s\n' "$found"
   # The file REPAIR names the remedies of a repair that was interrupted.
   [[ ! -f $REPAIR ]] || printf 'unfinished\t%s\n' "$(xargs <"$REPAIR")"

@@ -19,8 +19,7 @@
 : "${JOIN_KUBECONFIG:=}" "${JOIN_CONFIG:=}" "${PATCHES:=}" "${KUBEADM_CONFIG:=}"
 : "${APT_SOURCE:=}" "${KUBERNETES_REPOSITORY:=}" "${KUBELET_REPOSITORY:=}" "${PROXY_EXCEPTIONS:=}"
 
-# The shared scripts read these variables. With ONLY_CHECK, the step does not take the host's lock. ETCD_TOPOLOGY is `stacked` if this host
-# has an etcd member, and otherwise empty. RUN_AGAIN is the end of the advice in errors.
+# Exception for ETCD_TOPOLOGY=: the steps that do not get it know it. Here it is `stacked` if this host has an etcd member.
 export WITHOUT_LOCK=$ONLY_CHECK ETCD_TOPOLOGY=${MEMBERS:+stacked} RUN_AGAIN="run \`kubeadm-ha repair $HOST_NAME\` again"
 
 main() {
@@ -80,8 +79,7 @@ restart_part() {
   case $1 in
     containerd) containerd_works || restart_service containerd ;;
     kubelet)
-      # undo_kubelet_edits puts back the kubelet's files that somebody has changed. With OPEN_FILES=0 it leaves containerd's limit alone.
-      OPEN_FILES=0 undo_kubelet_edits
+      undo_kubelet_edits
       restart_service kubelet
       ;;
     ingress) attempt kube -n kube-system delete pod -l k8s-app=traefik --field-selector "spec.nodeName=$HOST_NAME" --wait=false ;;

@@ -7,6 +7,19 @@
 # NODES has a line `name address role uid mode` for each wanted node. The uid is `-` for a node that has never joined.
 # ETCD_MEMBERS has a line for each member of an external etcd: `id` if it is healthy, `id name` if down, `id name mode` in maintenance.
 # In both lists, the mode is `maintenance` for a host in maintenance.
+# Uses api/kube.sh (api_answers, kube), api/nodes.sh (node_states, node_versions, nodes_down), api/test-objects.sh (refusal_in).
+# Uses control-plane/serving-approval.sh (approve_waiting_requests, warn_of_objections).
+# Uses etcd/etcdctl.sh (etcd_members, etcdctl_at, healthy_member, peer_urls).
+# Uses etcd/stacked-etcd.sh (die_without_stacked_member, stacked_hosts).
+# Uses lib/commands.sh (RUN_AGAIN, cannot_check, repair_advice, run_logged), lib/fault.sh (FAULT).
+# Uses lib/lib.sh (LOG, as_number, die, not_checked, warn), lib/records.sh (among, except, index_by_name, pick), lib/wait.sh (wait_until).
+# Uses network/cilium.sh (cilium_operator_runs, wait_for_cilium), network/pod-networks.sh (network_daemons).
+# Uses smoke-test/admission-faults.sh (failed_creation, with_addons_to_follow).
+# Uses smoke-test/check-results.sh (die_of_failed_check, skipped_checks, warn_of_skipped_checks, was_skipped).
+# Uses smoke-test/check-runner.sh (all_pass_now, kube_at_tested_server, with_api_server).
+# Uses smoke-test/cluster-smoke-test.sh (require_cluster_works, require_endpoint), smoke-test/ipv6-smoke-test.sh (verify_ipv6_nodes).
+# Uses smoke-test/kubelet-smoke-test.sh (allow_node_smoke_tests, check_kubelets_answer, kubelet_answers).
+# Uses smoke-test/test-pods.sh (warn_of_full_nodes).
 : "${HOST_NAME:?}" "${NODES:?}" "${KUBERNETES_VERSION:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"
 : "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}" "${EXISTING_ETCD:=}" "${DUAL_STACK:=}" "${HELD_KUBELETS:=}"
 
@@ -243,20 +256,20 @@ ready_pods() {
 # A node in maintenance is ignored on both sides, by its name and by its peer URL. It may be missing from etcd after a restore, or be only
 # half added after an interrupted join.
 verify_etcd() {
-  local address wanted
-  find_stacked_etcd
+  local asked address wanted
+  asked=$(healthy_member "$(stacked_hosts)") || die_without_stacked_member
   wanted=$(except host name "$(in_maintenance)" <<<"$1" | pick host name | sort)
-  wait_until 60 "etcd's members" etcd_equals "$wanted" "$2" || die "etcd's members are not the control planes of the stack:
-$(etcd_members | sed 's/^/    /')" "wanted are: $(paste -sd, <<<"$wanted"); remove others with etcdctl (kubeadm-ha/docs/operate/etcd.md);\
+  wait_until 60 "etcd's members" etcd_equals "$asked" "$wanted" "$2" || die "etcd's members are not the control planes of the stack:
+$(etcd_members "$asked" | sed 's/^/    /')" "wanted are: $(paste -sd, <<<"$wanted"); remove others with etcdctl (kubeadm-ha/docs/operate/etcd.md);\
  for one that is missing or a learner, $(repair_advice NAME), or set \`maintenance: true\` if its host is down"
   for address in $(without_left_out "$1" | pick host address); do
     run_logged etcdctl_at "$address" endpoint health
   done
 }
 
-# etcd_equals NAMES IGNORED-PEER-URLS: succeeds if exactly these are etcd's members, all started and voting.
+# etcd_equals ASKED NAMES IGNORED-PEER-URLS: succeeds if exactly these are etcd's members, all started and voting.
 etcd_equals() {
   local members
-  members=$(etcd_members | except etcd peer "$2") || return 1
-  [[ $(pick etcd name status=started learner=false <<<"$members" | sort) == "$1" && $(wc -l <<<"$members") == "$(wc -l <<<"$1")" ]]
+  members=$(etcd_members "$1" | except etcd peer "$3") || return 1
+  [[ $(pick etcd name status=started learner=false <<<"$members" | sort) == "$2" && $(wc -l <<<"$members") == "$(wc -l <<<"$2")" ]]
 }
