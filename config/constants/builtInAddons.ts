@@ -3,7 +3,7 @@
 // The program writes their manifests, and they share the code of the user's add-ons, with these special cases in components/scripts/addons:
 // - prune.sh deletes Traefik's GatewayClass without the consent that other custom resources need;
 // - ingress.sh checks the Ingresses, and unblocks Traefik's rollout;
-// - steps/extend-ingress.sh starts Traefik on the nodes that it moves to;
+// - steps/addons/extend-ingress.sh starts Traefik on the nodes that it moves to;
 // - workloads.sh does not advise `timeoutSeconds`, which built-in add-ons lack.
 
 /** The name of the add-on that the setting `ingress` makes. The names of the user's add-ons have no dot. */

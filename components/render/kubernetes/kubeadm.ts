@@ -90,7 +90,7 @@ function imageSettings({ imageRepository, dns, proxy, etcd }: Tree): Tree {
   return JSON.parse(JSON.stringify(settings)) as Tree;
 }
 
-/** The kubeconfig with the join credential on a host. components/scripts/node/node.sh has the same path. */
+/** The kubeconfig with the join credential on a host. components/scripts/lib/paths.sh has the same path. */
 const joinKubeconfigPath = "/var/lib/kubeadm-ha/join.conf";
 
 /**

@@ -6,8 +6,6 @@
 # Exception for ADMIN_CONF: all requests of a step use it, and a step on a host that is not ours, or not yet, must name another one.
 ADMIN_CONF=$STATE/admin.conf
 if is_worker; then ADMIN_CONF=''; fi
-# kubectl would otherwise leave its discovery cache in root's home.
-export KUBECACHEDIR=/run/kubeadm-ha/kubectl
 # This pattern matches the errors of API servers that are starting or stopping, and of load balancers in front of them. nginx has no health
 # check that would keep requests away from such a server. `orbidden` matches both Forbidden and forbidden.
 UNREADY='orbidden|authorized|credentials|unable to handle|was refused|reset by|EOF|GOAWAY|handshake'

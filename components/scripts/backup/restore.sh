@@ -64,7 +64,7 @@ available_mib() {
 # has_space DIRECTORY BYTES: succeeds if the bytes fit there.
 has_space() {
   local needed free
-  needed=$(needed_mib "$2") free=$(available_mib "$1")
+  needed=$(needed_mib "$2") && free=$(available_mib "$1") || return 1
   ((free >= needed))
 }
 
@@ -206,7 +206,13 @@ is_restored() {
 # restore_state RESTORE HOSTS: prints `down` if etcd has no quorum, `restored` if its data come from this restore, and otherwise `works`. It
 # tries for a minute: etcd may lose its quorum at any moment, because a restore stops all other members at once.
 restore_state() {
-  wait_for_output 60 "etcd's record of restores" read_restore_state "$1" "$2"
+  local state
+  # An etcd that has had quorum is not down, even if it loses that before it has answered.
+  state=$(read_restore_state "$1" "$2" 2>>"$LOG") || {
+    state=$(wait_for_output 60 "etcd's record of restores" read_restore_state "$1" "$2") || return 1
+    [[ $state != down ]] || state=works
+  }
+  echo "$state"
 }
 
 die_without_restore_state() {

@@ -36,6 +36,8 @@ AFTER_FAILURE=''
 AT_END=:
 # ctr 2 would repeat its deprecation warnings at every call, where they hide its errors.
 export CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true
+# kubectl would otherwise leave its discovery cache in root's home.
+export KUBECACHEDIR=/run/kubeadm-ha/kubectl
 
 # run_step STEP: runs the step's function main. Unless WITHOUT_LOCK is `yes`, it first takes the host's lock, and opens the step's log.
 # A step with the parameter BASELINE also records what it writes, under that name, for `kubeadm-ha drift` (baseline.sh).

@@ -2,7 +2,6 @@
 # STATE is the directory of kubeadm-ha's data on this host, and SCRIPTS that of the installed scripts. `$SCRIPTS/run STEP` runs a step.
 # Uses lib/baseline.sh (add_service_to_baseline), lib/commands.sh (run_logged), lib/files.sh (write_file, write_if_changed).
 # Uses lib/lib.sh (LOG, SCRIPTS, STATE, as_number, note), lib/wait.sh (wait_until).
-# Reads the parameters INVOCATION_ID.
 
 UNITS=/etc/systemd/system
 # This directory has the parameters of each scheduled step, as shell assignments.

@@ -2,7 +2,7 @@
 # sources, so the host's own list stays as it is until `kubeadm-ha release` hands the host back to the user.
 # Uses lib/files.sh (write_if_changed), lib/lib.sh (die, note), lib/proxy.sh (use_proxy), os/debian-advice.sh (mirror_advice).
 # Uses os/debian.sh (APT_UPSTREAM, CONTAINERD_SOURCE, OUR_APT_DIRECTORY, install_packages, missing_packages).
-# Reads the parameters APT_KEY, APT_SOURCE, ID, KUBELET_REPOSITORY, KUBERNETES_REPOSITORY, VERSION_CODENAME.
+# Reads the parameters APT_KEY, APT_SOURCE, KUBELET_REPOSITORY, KUBERNETES_REPOSITORY.
 
 KEYRINGS=/etc/apt/keyrings
 # The lines `deb …` of our list: APT_SOURCE, which is the mirror's line, or without a mirror the lines that add_repositories appends.

@@ -19,9 +19,9 @@ export interface VariableUse {
   readonly command?: string | undefined;
 }
 
-/** The variables of bash, of the login, and of other programs. */
+/** The variables of bash, of the login, of /etc/os-release, and of other programs. */
 const ofTheSystem =
-  /^(\W|\d+|_|BASH\w*|E?UID|PPID|S?RANDOM|SECONDS|EPOCH\w+|FUNCNAME|LINENO|PIPESTATUS|REPLY|IFS|PATH|HOME|PWD|HOSTNAME|LC_ALL|SUDO_\w+|SSH_\w+|KUBECONFIG|(https?|no)_proxy)$/;
+  /^(\W|\d+|_|BASH\w*|E?UID|PPID|S?RANDOM|SECONDS|EPOCH\w+|FUNCNAME|LINENO|PIPESTATUS|REPLY|IFS|PATH|HOME|PWD|HOSTNAME|LC_ALL|SUDO_\w+|SSH_\w+|KUBECONFIG|INVOCATION_ID|ID|VERSION_(ID|CODENAME)|(https?|no)_proxy)$/;
 
 /** Returns each use of one of the project's variables in a scope. Of a local variable, it returns only the declaration. */
 export function variableUses(scope: Scope): VariableUse[] {
