@@ -21,7 +21,7 @@ declare -gA LAYOUTS=(
   ['node-version']='name version'                   # node_versions
   ['own-pod']='phase name uid reason'               # pods_on_this_node
   ['test-pod']='node state address pod obstacle...' # test_pod_line
-  ['daemon-pod']='namespace pod condition...'       # daemon_pods_on_this_node
+  ['daemon-pod']='namespace pod state why...'       # daemon_pods_on_this_node
   ['object']='kind group namespace name...'         # object_lines
   ['copy']='name bytes id owner'                    # read_copies
 )
