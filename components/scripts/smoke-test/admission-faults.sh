@@ -1,6 +1,6 @@
 # Explains why an object of the smoke test was not created, and decides whether the user's admission control excuses the check.
 # Uses addons/manifests.jq (JQ_MANIFESTS), api/kube.sh (kube), api/test-objects.sh (PROBE, refusal_in), lib/commands.sh (ETCD_IS_FULL).
-# Uses lib/lib.sh (LOG), smoke-test/check-results.sh (fail_check).
+# Uses lib/lib.sh (LOG), smoke-test/check-results.sh (fail_check, fail_skippable_check).
 
 # Whether the run applies the add-ons after this step.
 ADDONS_FOLLOW=no
@@ -23,20 +23,33 @@ fail_with_write_error() {
 }
 
 # fail_if_admission_is_cause WHAT ERROR: fails the check if admission control has caused the error with which the test object WHAT was
-# rejected. In two cases the check may be skipped:
-# - A policy has refused the object.
-# - A webhook does not answer, but belongs to an add-on, which this run may still repair or remove.
-# Any other webhook that does not answer is a fault of the cluster.
+# rejected.
 fail_if_admission_is_cause() {
-  local said configuration owner fix fix_if_skipped=''
-  if said=$(refusal_in "$2"); then
-    fail_check "admission refuses $1: $said" "$EXEMPT_PROBES" "$EXEMPT_PROBES"
-  elif said=$(refusal_in "$2" 'failed calling webhook'); then
-    # The webhook's name is the first text in quotes in the error.
-    read -r configuration owner <<<"$(webhook_configuration "$(cut -d '"' -f 2 <<<"$said")")"
-    fix="see why the webhook's pods do not work (\`kubectl get pods -A\`), or \`kubectl delete ${configuration:-KIND/NAME}\`"
-    if [[ $ADDONS_FOLLOW == yes && $owner == addons ]]; then fix_if_skipped="$fix, or correct or remove its add-on"; fi
-    fail_check "a webhook that must admit $1 does not answer: $said" "$fix" "$fix_if_skipped"
+  local what=$1 error=$2 said
+  if said=$(refusal_in "$error"); then
+    fail_skippable_check "admission refuses $what: $said" "$EXEMPT_PROBES"
+  elif said=$(failed_webhook_call_in "$error"); then
+    fail_with_silent_webhook "$what" "$said"
+  fi
+}
+
+# failed_webhook_call_in ERROR: prints the part of kubectl's error about a webhook that does not answer, or fails if there is none.
+failed_webhook_call_in() {
+  refusal_in "$1" 'failed calling webhook'
+}
+
+# fail_with_silent_webhook WHAT FAILED-CALL: fails the check. It may be skipped if the webhook belongs to an add-on, which this run may
+# still repair or remove. Any other webhook that does not answer is a fault of the cluster.
+fail_with_silent_webhook() {
+  local what=$1 failed_call=$2 webhook configuration owner problem fix
+  webhook=$(cut -d '"' -f 2 <<<"$failed_call")
+  read -r configuration owner <<<"$(webhook_configuration "$webhook")"
+  problem="a webhook that must admit $what does not answer: $failed_call"
+  fix="see why the webhook's pods do not work (\`kubectl get pods -A\`), or \`kubectl delete ${configuration:-KIND/NAME}\`"
+  if [[ $ADDONS_FOLLOW == yes && $owner == addons ]]; then
+    fail_skippable_check "$problem" "$fix" ", or correct or remove its add-on"
+  else
+    fail_check "$problem" "$fix"
   fi
 }
 

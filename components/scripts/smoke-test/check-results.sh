@@ -10,9 +10,15 @@ FIX_IF_SKIPPED=''
 # The warning and the fix for each skipped check, by the check's name in the stack's output `health`, such as `dns`.
 declare -gA SKIPPED_CHECKS=() SKIPPED_CHECK_FIXES=()
 
-# fail_check FAULT FIX [FIX-IF-SKIPPED]: fails, and keeps the texts for the report.
+# fail_check FAULT FIX: fails, and keeps the texts for the report.
 fail_check() {
-  FIX=$2 FIX_IF_SKIPPED=${3:-}
+  FIX=$2 FIX_IF_SKIPPED=''
+  fault "$1"
+}
+
+# fail_skippable_check FAULT FIX [MORE]: fails too, but lets skip_if_refused skip the check. Its warning then has MORE after the fix.
+fail_skippable_check() {
+  FIX=$2 FIX_IF_SKIPPED=$2${3:-}
   fault "$1"
 }
 
