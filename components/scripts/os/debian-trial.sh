@@ -33,7 +33,9 @@ apt_in_trial() {
 
 # docker_entry_for CONTAINERD-PACKAGE: prints Docker's line `deb …` if there is no mirror, and containerd.io is wanted or installed.
 docker_entry_for() {
-  if ! has_package_mirror && [[ -n $1 && "$1 $(present_containerd "$1")" == *containerd.io* ]]; then echo "deb $(apt_docker_repository)"; fi
+  local wanted=$1
+  if has_package_mirror || [[ -z $wanted ]]; then return 0; fi
+  if [[ $wanted == containerd.io || $(present_containerd "$wanted") == containerd.io ]]; then echo "deb $(apt_docker_repository)"; fi
 }
 
 # offered_packages DIRECTORY NAME...: prints `name version` for each version in the directory's lists. The package's revision is cut off,
@@ -43,39 +45,61 @@ offered_packages() {
     awk -F ' *[|] *' '{ sub(/^ */, ""); sub(/-.*/, "", $2); print $1, $2 }'
 }
 
+# is_offered DIRECTORY NAME[=VERSION]: succeeds if the directory's lists have the package.
+is_offered() {
+  local folder=$1 package=$2 offered
+  offered=$(offered_packages "$folder" "${package%%=*}" | tr ' ' =)
+  if [[ $package == *=* ]]; then grep -qxF "$package" <<<"$offered"; else [[ -n $offered ]]; fi
+}
+
 # try_installation DIRECTORY REMOVABLE PACKAGE...: simulates installing the packages, each NAME or NAME=VERSION, from the directory's
 # lists. It prints `lacks PACKAGE` for each one that the sources lack. For the others it prints `file URL SIZE` per download,
-# or `refused REASON`. REMOVABLE is a regular expression for the packages that apt may remove, and may be empty. The sources must have those
-# packages too, because the step `prepare` downloads them for a rollback (containerd-package.sh).
+# or `refused REASON`. REMOVABLE is a regular expression for the packages that apt may remove, and may be empty.
 try_installation() {
-  local folder=$1 removable=$2 package offered said found=()
-  local options=(--no-install-recommends --allow-downgrades --allow-change-held-packages)
+  local folder=$1 removable=$2 patterns pattern package available=()
+  mapfile -t patterns < <(missing_packages "${@:3}")
+  for pattern in "${patterns[@]}"; do
+    # apt's pattern for NAME=VERSION is NAME=VERSION-*.
+    package=${pattern%'-*'}
+    if is_offered "$folder" "$package"; then available+=("$pattern"); else printf 'lacks %s\n' "$package"; fi
+  done
+  ((${#available[@]} == 0)) || simulate_installation "$folder" "$removable" "${available[@]}"
+}
+
+# simulate_installation DIRECTORY REMOVABLE APT-PATTERN...: asks apt what it would do, and prints the lines of try_installation for that.
+simulate_installation() {
+  local folder=$1 removable=$2 said options=(--no-install-recommends --allow-downgrades --allow-change-held-packages)
   [[ -n $removable ]] || options+=(--no-remove)
-  # sed removes the `-*` of apt's pattern NAME=VERSION-*, so that the text can be compared with the offered versions.
-  for package in $(missing_packages "${@:3}" | sed 's/-\*$//'); do
-    offered=$(offered_packages "$folder" "${package%%=*}" | tr ' ' =)
-    if grep -qxF "$package" <<<"$offered" || [[ $package != *=* && -n $offered ]]; then
-      found+=("$package")
-    else
+  if said=$(apt_in_trial "$folder" apt-get -q -y install --print-uris "${options[@]}" "${@:3}" 2>&1); then
+    report_apt_downloads "$said"
+    report_apt_removals "$folder" "$removable" "$said"
+  else
+    report_apt_refusal "$said"
+  fi
+}
+
+# report_apt_downloads OUTPUT: prints `file URL SIZE` for each download.
+report_apt_downloads() {
+  sed -nE "s/^'([^']+)' \S+ ([0-9]+).*/file \1 \2/p" <<<"$1"
+}
+
+# report_apt_removals DIRECTORY REMOVABLE OUTPUT: prints `refused REASON` for each package that apt would remove, but may not. The sources
+# must have the removable ones, because the step `prepare` downloads them for a rollback (containerd-package.sh).
+report_apt_removals() {
+  local folder=$1 removable=$2 said=$3 package
+  for package in $(apt_removed <<<"$said"); do
+    if [[ ! $package =~ ^($removable)$ ]]; then
+      printf 'refused it would remove %s\n' "$package"
+    elif ! is_offered "$folder" "$package"; then
       printf 'lacks %s\n' "$package"
     fi
   done
-  ((${#found[@]} > 0)) || return 0
-  # This call turns NAME=VERSION into apt's pattern again.
-  mapfile -t found < <(missing_packages "${found[@]}")
-  if said=$(apt_in_trial "$folder" apt-get -q -y install --print-uris "${options[@]}" "${found[@]}" 2>&1); then
-    sed -nE "s/^'([^']+)' \S+ ([0-9]+).*/file \1 \2/p" <<<"$said"
-    for package in $(apt_removed <<<"$said"); do
-      if [[ ! $package =~ ^($removable)$ ]]; then
-        printf 'refused it would remove %s\n' "$package"
-      elif [[ -z $(offered_packages "$folder" "$package") ]]; then
-        printf 'lacks %s\n' "$package"
-      fi
-    done
-  else
-    apt_removed <<<"$said" | sed 's/^/refused it would remove /'
-    sed -nE '/^The following packages have unmet/,/^[^ ]/ s/^ +/refused /p; s/^E: /refused /p' <<<"$said" | cut -c 1-300
-  fi
+}
+
+# report_apt_refusal OUTPUT: prints `refused REASON` for each removal, unmet dependency and error of an apt that has failed.
+report_apt_refusal() {
+  apt_removed <<<"$1" | sed 's/^/refused it would remove /'
+  sed -nE '/^The following packages have unmet/,/^[^ ]/ s/^ +/refused /p; s/^E: /refused /p' <<<"$1" | cut -c 1-300
 }
 
 # apt_removed < OUTPUT: prints the packages that apt lists for removal, one a line.
