@@ -15,8 +15,8 @@ die_without_stacked_member() {
 
 # release_stacked_member: makes it safe to restart this node's member.
 release_stacked_member() {
-  local hosts asked
+  local excluded_address=$ADDRESS quorum_condition=can_restart hosts other_member
   hosts=$(stacked_hosts)
-  asked=$(healthy_member "$hosts" "$ADDRESS") || die_without_stacked_member
-  release_member "$asked" "$hosts" can_restart
+  other_member=$(healthy_member "$hosts" "$excluded_address") || die_without_stacked_member
+  release_member "$other_member" "$hosts" "$quorum_condition"
 }
