@@ -30,46 +30,70 @@ examine_certificates() {
   [[ -z $broken ]] || report_cause certificates certificate "${broken//$'\n'/; }"
 }
 
+# examine_static_pods: reports the first static pod that does not work, and then fails.
 examine_static_pods() {
   local name
   for name in kube-apiserver kube-controller-manager kube-scheduler; do
-    # `works` runs the pod's health check. best_error_line chooses one line of the pod's log. The first pod that fails ends the loop.
-    works "$name" 2>>"$LOG" || static_pod_finding "$name" "$(pod_log "$name" | best_error_line)" || return
+    if ! works "$name" 2>>"$LOG"; then
+      static_pod_finding "$name" "$(pod_log "$name" | best_error_line)"
+      return 1
+    fi
   done
 }
 
-# static_pod_finding NAME ERROR: reports the first cause that applies to a static pod that does not work. ERROR is its last error.
+# static_pod_finding NAME ERROR: collects the evidence about a static pod that does not work, and reports a cause. ERROR is its last error.
 static_pod_finding() {
-  local manifest=$MANIFESTS/$1.yaml problem="is not ready" error=$2 second failed
-  # A second manifest is another file from which the kubelet reads a pod of the same name. second_manifests prints `POD<tab>FILE` for each.
-  second=$(second_manifests | awk -F '\t' -v pod="kube-system/$1" '$1 == pod { print $2 }' | xargs -d '\n')
+  local name=$1 error=$2 second problem failed_checks=''
+  second=$(second_manifests_of "$name")
   if [[ -n $second ]]; then
-    report_cause "$1" second-manifest "$1 does not work, and has a second manifest: $second" "$error"
-    return
+    report_cause "$name" second-manifest "$name does not work, and has a second manifest: $second" "$error"
+    return 1
   fi
-  if [[ -z $(running_containers "$1") ]]; then
+  if [[ -z $(running_containers "$name") ]]; then
     problem="does not run"
-    # A container that has never started has no log, so the kubelet's last error about the pod is taken.
-    [[ -n $error ]] || error=$(service_log kubelet | grep -aF -e "$1-$HOST_NAME" -e "$manifest" | best_error_line) || true
-  elif [[ $1 == kube-apiserver ]]; then
-    # The API server lists each check that fails as `[-]NAME`.
-    failed=$(curl -sk -m 3 "https://$ADDRESS:6443/readyz?verbose" | sed -n 's/^\[-\]\([^ ]*\).*/\1/p' | xargs) || true
-    problem+=${failed:+, because these checks fail: ${failed:0:200}}
-    # A fault of a stacked etcd is not reported here, because examine_etcd has done that already.
-    if [[ $ETCD_TOPOLOGY != stacked && $failed == etcd* ]]; then
-      report_cause "$1" lacks-etcd "$1 does not reach etcd" "$error"
-      return
-    fi
-  fi
-  if [[ ! -f $manifest ]]; then
-    report_cause "$1" down "$1 has no manifest: $manifest is missing"
-  elif [[ -f $BASELINE_COPIES$manifest ]] && ! diff_from "$BASELINE_COPIES$manifest" "$manifest" &>/dev/null; then
-    # BASELINE_COPIES has copies of the files with which the last update has succeeded.
-    report_cause "$1" down "$1 $problem, and $manifest has been changed" "$error"
-  elif [[ $error =~ $DAMAGED_IMAGE ]]; then
-    # DAMAGED_IMAGE matches the errors for an image with missing or empty files. The part to repair is then containerd, which stores it.
-    report_cause containerd damaged "the image of $1 is damaged" "$error"
+    # A container that has never started has no log.
+    if [[ -z $error ]]; then error=$(kubelet_error_about "$name"); fi
   else
-    report_cause "$1" down "$1 $problem" "$error"
+    if [[ $name == kube-apiserver ]]; then failed_checks=$(failed_readiness_checks); fi
+    problem="is not ready${failed_checks:+, because these checks fail: ${failed_checks:0:200}}"
   fi
+  report_static_pod_cause "$name" "$problem" "$failed_checks" "$error"
+}
+
+# report_static_pod_cause NAME PROBLEM FAILED-CHECKS ERROR: reports the first cause that applies.
+report_static_pod_cause() {
+  local name=$1 problem=$2 failed_checks=$3 error=$4 manifest=$MANIFESTS/$1.yaml
+  if [[ $ETCD_TOPOLOGY != stacked && $failed_checks == etcd* ]]; then
+    # A fault of a stacked etcd is not reported here, because examine_etcd has done that already.
+    report_cause "$name" lacks-etcd "$name does not reach etcd" "$error"
+  elif [[ ! -f $manifest ]]; then
+    report_cause "$name" down "$name has no manifest: $manifest is missing"
+  elif has_changed_since_update "$manifest"; then
+    report_cause "$name" down "$name $problem, and $manifest has been changed" "$error"
+  elif [[ $error =~ $DAMAGED_IMAGE ]]; then
+    # The part to repair is containerd, which stores the image.
+    report_cause containerd damaged "the image of $name is damaged" "$error"
+  else
+    report_cause "$name" down "$name $problem" "$error"
+  fi
+}
+
+# second_manifests_of NAME: prints the other files from which the kubelet reads a pod of this name, in one line.
+second_manifests_of() {
+  second_manifests | awk -F '\t' -v pod="kube-system/$1" '$1 == pod { print $2 }' | xargs -d '\n'
+}
+
+# kubelet_error_about NAME: prints the kubelet's last error about this static pod, if there is one.
+kubelet_error_about() {
+  service_log kubelet | grep -aF -e "$1-$HOST_NAME" -e "$MANIFESTS/$1.yaml" | best_error_line || true
+}
+
+# failed_readiness_checks: prints the checks that this node's API server lists as failed, which it does as `[-]NAME`, in one line.
+failed_readiness_checks() {
+  curl -sk -m 3 "https://$ADDRESS:6443/readyz?verbose" | sed -n 's/^\[-\]\([^ ]*\).*/\1/p' | xargs || true
+}
+
+# has_changed_since_update FILE: succeeds if the file differs from the copy with which the last update has succeeded.
+has_changed_since_update() {
+  [[ -f $BASELINE_COPIES$1 ]] && ! diff_from "$BASELINE_COPIES$1" "$1" &>/dev/null
 }
