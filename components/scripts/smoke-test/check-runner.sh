@@ -1,5 +1,5 @@
 # How the smoke test's checks run: how long they wait, which API server they ask, and how one check is made for many nodes.
-# Uses api/kube.sh (kube), api/nodes.sh (nodes_down), lib/fault.sh (FAULT, fault), lib/lib.sh (as_number), lib/records.sh (except).
+# Uses api/kube.sh (kube), api/nodes.sh (nodes_down), lib/fault.sh (fault), lib/lib.sh (as_number), lib/records.sh (except).
 # Uses lib/wait.sh (wait_until).
 
 # How many seconds each wait of a check may take. The limit allows for the election of a new leader, which takes up to 20 s, and for the
@@ -9,7 +9,7 @@ CHECK_SECONDS=120
 STEADY_SECONDS=10
 # The address of the API server that the checks ask. If it is empty, they go through the load balancer.
 TESTED_SERVER=''
-# The lines for which all_pass still repeats its check.
+# The lines that have not passed the check of all_pass or all_pass_now yet.
 STILL_FAILING=''
 # The nodes that are down, and the value of SECONDS until which that list is not read again.
 DOWN_NODES='' DOWN_UNTIL=0
@@ -40,40 +40,55 @@ await_steady_seconds() {
   while ((SECONDS - $(as_number "$1") < STEADY_SECONDS)); do sleep 1; done
 }
 
-# all_pass WHAT CHECK LINES: repeats all_pass_now until each line has passed once. WHAT names the wait in the log.
+# all_pass_now CHECK LINES: succeeds if the function CHECK does for each line. Otherwise FAULT has the lines that fail.
+# A line has the arguments for CHECK, and begins with a node's name. Nodes that are down are left out.
+all_pass_now() {
+  STILL_FAILING=$2
+  the_rest_passes "$1"
+}
+
+# all_pass WHAT CHECK LINES: works like all_pass_now, but repeats the check until each line has passed once. WHAT names the wait in the log.
 all_pass() {
   STILL_FAILING=$3
   wait_until $((CHECK_SECONDS / 2)) "$1" the_rest_passes "$2"
 }
 
+# the_rest_passes CHECK: drops the lines from STILL_FAILING that pass now, and succeeds if none is left.
 the_rest_passes() {
-  all_pass_now "$1" "$STILL_FAILING" && return
-  STILL_FAILING=$FAULT
-  return 1
+  [[ -n $STILL_FAILING ]] || return 0
+  refresh_down_nodes
+  STILL_FAILING=$(drop_down_nodes <<<"$STILL_FAILING" | failing_lines "$1")
+  [[ -z $STILL_FAILING ]] || fault "$STILL_FAILING"
 }
 
-# all_pass_now CHECK LINES: succeeds if the function CHECK does for each line, 16 at a time. Otherwise FAULT has the lines that fail.
-# A line has the arguments for CHECK, and begins with a node's name. Nodes that are down are left out.
-all_pass_now() {
-  local words failing count=0
-  are_all_down "$2" && return
-  failing=$({
+# failing_lines CHECK < LINES: runs the function CHECK with the words of each line, 16 at a time, and prints the lines for which it fails.
+failing_lines() {
+  local check=$1 words count=0
+  {
     while read -ra words; do
       ((${#words[@]} > 0)) || continue
-      { "$1" "${words[@]}" >&2 </dev/null || printf '%s\n' "${words[*]}"; } &
+      { "$check" "${words[@]}" >&2 </dev/null || printf '%s\n' "${words[*]}"; } &
       ((++count % 16)) || wait
     done
     wait
-  } <<<"$FAULT" | sort)
-  [[ -z $failing ]] || fault "$failing"
+  } | sort
 }
 
-# are_all_down LINES: succeeds if each line begins with the name of a node that is down. Otherwise FAULT has the other lines. The API is
-# asked at most every five seconds, because Kubernetes needs most of a minute to notice such a node anyway.
+# are_all_down LINES: succeeds if each line begins with the name of a node that is down. Otherwise FAULT has the other lines.
 are_all_down() {
   local others
   [[ -n $1 ]] || return 0
-  if ((SECONDS >= DOWN_UNTIL)); then DOWN_NODES=$(nodes_down || true) DOWN_UNTIL=$((SECONDS + 5)); fi
-  others=$(except host name "$DOWN_NODES" <<<"$1")
+  refresh_down_nodes
+  others=$(drop_down_nodes <<<"$1")
   [[ -z $others ]] || fault "$others"
+}
+
+# refresh_down_nodes: reads DOWN_NODES, but at most every five seconds, because Kubernetes needs most of a minute to notice such a node.
+refresh_down_nodes() {
+  if ((SECONDS >= DOWN_UNTIL)); then DOWN_NODES=$(nodes_down || true) DOWN_UNTIL=$((SECONDS + 5)); fi
+}
+
+# drop_down_nodes < LINES: prints the lines that do not begin with one of DOWN_NODES.
+drop_down_nodes() {
+  except host name "$DOWN_NODES"
 }
