@@ -63,7 +63,7 @@ function settingsFor(
     );
 }
 
-/** Announces a restart if all CoreDNS pods share a node: `pulumi up` then restarts one pod (`spread_coredns` in reconcile-members.sh). */
+/** Announces a restart if all CoreDNS pods share a node: `pulumi up` then restarts one pod (`spread_coredns` in spread-coredns.sh). */
 async function spreadRestarts(cluster: FoundCluster): Promise<Finding[]> {
   const pods = await cluster.get(
     "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns",
