@@ -11,11 +11,12 @@ def pod_trials: map(select(.apiVersion | IN("v1", "apps/v1", "batch/v1"))
     spec: ($template.spec | .volumes = ($claims + .volumes | unique_by(.name)))}};
 
 # Takes a list of trials, and looks each up in the lines of kubectl's output. For the pods that were not created, it gives
-# `NAMESPACE TITLES REASON`, with tabs. A namespace has at most two lines: one for the pods that Pod Security has refused, and one with an
-# empty REASON for the other failures.
+# `VERDICT NAMESPACE TITLES REASON`, with tabs. A namespace has at most two lines: `refused` for the pods that Pod Security has refused, and
+# `unchecked` for the other failures.
 def failed_trials($lines):
   def was_created: "pod/\(.pod.metadata.name)" | IN($lines[]);
   def violation: .pod.metadata.name as $name
     | first($lines[] | select(contains("\"\($name)\"")) | capture("violates PodSecurity (?<why>.*)").why) // "";
   map(select(was_created | not) | {title, namespace: .pod.metadata.namespace, reason: violation})
-  | group_by([.namespace, .reason == ""])[] | [.[0].namespace, (map(.title) | join(", ")), .[0].reason[:300]] | join("\t");
+  | map(.verdict = if .reason == "" then "unchecked" else "refused" end)
+  | group_by([.namespace, .verdict])[] | [.[0].verdict, .[0].namespace, (map(.title) | join(", ")), .[0].reason[:300]] | join("\t");

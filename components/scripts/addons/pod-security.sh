@@ -15,33 +15,51 @@ remember_violations() {
 
 # require_admitted_pods OBJECTS: ends the step if Pod Security refuses the pods of one of these workloads.
 require_admitted_pods() {
-  report_refused_pods "$1" die no
+  local verdicts verdict namespace titles reason
+  verdicts=$(pod_verdicts "$1")
+  while IFS=$'\t' read -r verdict namespace titles reason; do
+    if [[ $verdict == refused ]]; then
+      die "$(describe_refused_pods "$namespace" "$titles" "$reason")" "$(advice_for_refused_pods "$namespace")"
+    fi
+  done <<<"$verdicts"
 }
 
-# warn_of_refused_pods OBJECTS: gives one warning for each namespace in which Pod Security refuses pods.
+# warn_of_refused_pods OBJECTS: gives one warning for each namespace in which Pod Security refuses pods. Pods that could not be checked only
+# get a warning if the API server has warned of a violation.
 warn_of_refused_pods() {
-  report_refused_pods "$1" warn "$SAW_POD_SECURITY_WARNING"
+  local verdicts verdict namespace titles reason
+  verdicts=$(pod_verdicts "$1")
+  while IFS=$'\t' read -r verdict namespace titles reason; do
+    if [[ $verdict == refused ]]; then
+      warn "$(describe_refused_pods "$namespace" "$titles" "$reason")" "$(advice_for_refused_pods "$namespace")"
+    elif [[ $verdict == unchecked && $SAW_POD_SECURITY_WARNING == yes ]]; then
+      not_checked "whether Pod Security admits the pods of $titles in the namespace $namespace" \
+        "\`kubectl -n $namespace get events --field-selector reason=FailedCreate\` shows the pods that are refused"
+    fi
+  done <<<"$verdicts"
 }
 
-# report_refused_pods OBJECTS REPORT REPORTS-UNCHECKED: reports the refused pods with the function REPORT, which is `warn` or `die`.
-# A trial pod may fail for another reason, before Pod Security sees it. If REPORTS-UNCHECKED is `yes`, that gives a warning "not checked".
-report_refused_pods() {
-  local report=$2 reports_unchecked=$3 trials said verdicts namespace titles reason
+# pod_verdicts OBJECTS: tries the pods, and prints `VERDICT NAMESPACE TITLES REASON`, with tabs, for the workloads whose pod was not
+# created. VERDICT is `refused`, or `unchecked` if the pod has failed for another reason, before Pod Security saw it.
+pod_verdicts() {
+  local trials said
   trials=$(jq -cn "$JQ_POD_SECURITY"' [inputs] | pod_trials' <<<"$1")
   [[ -n $trials ]] || return 0
   said=$(jq -c .pod <<<"$trials" | without_retrying_forbidden kube create --dry-run=server -o name -f - 2>&1) || true
   # kubectl's output may quote a chart's secret values.
   [[ $HAS_SECRETS == yes ]] || printf '%s\n' "$said" >>"$LOG"
-  verdicts=$(jq -rn --rawfile said <(printf %s "$said") "$JQ_POD_SECURITY"' [inputs] | failed_trials($said | split("\n"))' <<<"$trials")
-  while IFS=$'\t' read -r namespace titles reason; do
-    if [[ -n $reason ]]; then
-      # The reason is `"LEVEL": DETAILS`. The details quote the pod's fields, so they are cut off if the chart has secrets.
-      [[ $HAS_SECRETS == no ]] || reason=${reason%%: *}
-      "$report" "no pod can be created for $titles in the namespace $namespace, because Pod Security enforces $reason" \
-        "if you trust these pods, give the Namespace $namespace the label \`$ENFORCE_LABEL: privileged\` (or \`baseline\`) in an add-on, then $RUN_AGAIN"
-    elif [[ -n $titles && $reports_unchecked == yes ]]; then
-      not_checked "whether Pod Security admits the pods of $titles in the namespace $namespace" \
-        "\`kubectl -n $namespace get events --field-selector reason=FailedCreate\` shows the pods that are refused"
-    fi
-  done <<<"$verdicts"
+  jq -rn --rawfile said <(printf %s "$said") "$JQ_POD_SECURITY"' [inputs] | failed_trials($said | split("\n"))' <<<"$trials"
+}
+
+describe_refused_pods() {
+  local namespace=$1 titles=$2 reason=$3
+  # The reason is `"LEVEL": DETAILS`. The details quote the pod's fields, so they are cut off if the chart has secrets.
+  [[ $HAS_SECRETS == no ]] || reason=${reason%%: *}
+  echo "no pod can be created for $titles in the namespace $namespace, because Pod Security enforces $reason"
+}
+
+advice_for_refused_pods() {
+  local namespace=$1
+  echo "if you trust these pods, give the Namespace $namespace the label \`$ENFORCE_LABEL: privileged\` (or \`baseline\`) in an add-on,\
+ then $RUN_AGAIN"
 }
