@@ -147,6 +147,7 @@ describe("on a node", () => {
     const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
     const own = { HOST_NAME: "w1", ADDRESS: "192.168.1.31", VOLUMES_DIRECTORY: "/srv/volumes" };
     host.stub("systemctl", "exit 3");
+    host.write("/var/lib/kubeadm-ha/marker", `cluster=c1\nname=w1\nrole=${role}\n`);
     const { code, stdout, stderr } = host.step("observe", { ...own, ...unused, PARTS }, role);
     expect([code, stderr]).toEqual([0, ""]);
     return factsIn(stdout);
