@@ -28,13 +28,21 @@ export function preflightText(parameters: Readonly<Record<string, unknown>>): st
       ? withoutAdoption
       : withoutComments(scriptText(name)),
   );
+  return usedCode(withoutSkippedCalls(scripts, parameters), "run_step");
+}
+
+/** Returns the scripts with `:` in place of each call that these parameters switch off. */
+export function withoutSkippedCalls(
+  scripts: readonly string[],
+  parameters: Readonly<Record<string, unknown>>,
+): string[] {
   // A script declares an optional parameter as "${NAME:=}", so such a parameter is empty if it is not given. Any other variable that is not
   // in `parameters` has an unknown value, because the script itself may set it.
   const isOptional = (name: string): boolean =>
     scripts.some((text) => text.includes(`"\${${name}:=}"`));
   const knownValueOf = (name: string): unknown =>
     parameters[name] ?? (isOptional(name) ? "" : undefined);
-  const withoutSkippedCalls = (text: string): string =>
+  return scripts.map((text) =>
     text.replace(
       guardedCall,
       // A line of the form `-z $NAME` sets `testedIfEmpty`. A line of the form `$NAME == word` sets `compared` and `word`.
@@ -45,6 +53,6 @@ export function preflightText(parameters: Readonly<Record<string, unknown>>): st
             : knownValueOf(testedIfEmpty) === "";
         return isSkipped ? ":" : line;
       },
-    );
-  return usedCode(scripts.map(withoutSkippedCalls), "run_step");
+    ),
+  );
 }

@@ -68,6 +68,8 @@ test("Pulumi's programs, CoreDNS and flannel have one version of each library, s
     for (const [, name = "", version = ""] of text.matchAll(/^\t(\S+) (v\S+)/gm))
       versions.set(name, (versions.get(name) ?? new Set<string>()).add(version));
   }
+  // Only Windows would compile this one.
+  versions.delete("github.com/Microsoft/go-winio");
   const several = [...versions].flatMap(([name, { size }]) => (size > 1 ? name : []));
   // The plugins' libraries do not compile with the CLI's version of these.
   expect(several).toEqual(["github.com/pulumi/pulumi/pkg/v3", "github.com/pulumi/pulumi/sdk/v3"]);

@@ -1,4 +1,5 @@
-import { preflightText } from "../../../components/programs/preflightText";
+import { withoutSkippedCalls } from "../../../components/programs/preflightText";
+import { usedCode } from "../../../components/programs/usedCode";
 
 const preflight = `: "\${ROLE:?}" "\${NEEDS?}" "\${OPTIONAL:=}"
 trap on_exit EXIT
@@ -10,13 +11,13 @@ main() {
 }
 `;
 const defined = (name: string, body = ":"): string => `${name}() {\n  ${body}\n}\n`;
-const scripts: Record<string, string> = {
+const scripts = [
+  `# unused is only named here.\n${defined("run_step", "main")}${defined("unused")}`,
+  ["on_exit", "optional", "of_servers", "found"].map((name) => defined(name)).join(""),
+  defined("needed", "indirect"),
+  defined("indirect"),
   preflight,
-  lib: `# unused is only named here.\n${defined("run_step", "main")}${defined("unused")}`,
-  peers: ["on_exit", "optional", "of_servers", "found"].map((name) => defined(name)).join(""),
-  sftp: defined("needed", "indirect"),
-  debian: defined("indirect"),
-};
+];
 
 it.each([
   [{ ROLE: "worker", NEEDS: "" }, []],
@@ -27,7 +28,14 @@ it.each([
   [{ ROLE: {}, NEEDS: {}, OPTIONAL: {} }, ["of_servers", "needed", "indirect", "optional"]],
   [{}, ["of_servers", "needed", "indirect"]],
 ])("with %j, a preflight has the functions that may run", (parameters, further) => {
-  const text = preflightText((name) => scripts[name] ?? "", parameters);
+  const text = usedCode(withoutSkippedCalls(scripts, parameters), "run_step");
   const functions = text.match(/^\w+(?=\(\) \{$)/gm);
   expect(new Set(functions)).toEqual(new Set(["run_step", "main", "on_exit", "found", ...further]));
+});
+
+it("keeps a variable, and its file's other lines, only if used code names it", () => {
+  const library = `USED=/a\nUNUSED=/b\nLIST=(a b)\nexport FOR_PROGRAMS=1\n${defined("show", 'echo "$USED"')}`;
+  const codeWith = (main: string): string => usedCode(["", library, defined("main", main)], "main");
+  expect(codeWith("show").match(/\w+(?==)/g)).toEqual(["USED"]);
+  expect(codeWith('echo "${LIST[0]}"').match(/\w+(?==)/g)).toEqual(["LIST", "FOR_PROGRAMS"]);
 });

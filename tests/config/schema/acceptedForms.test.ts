@@ -5,7 +5,7 @@ function specWith(more: object) {
   const values = { ...stackFile(), ...more };
   return resolveSettings(
     { fileName: "file", defaultName: "prod", encryptedKeys: [], values },
-    false,
+    { checksLocalFiles: false },
   ).spec;
 }
 
