@@ -99,7 +99,8 @@ it("no request to a Service fails while Cilium is upgraded", async () => {
 });
 
 it("the pods' MTU does not follow that of a VPN", async () => {
-  const devices = "-n kube-system exec ds/cilium -c cilium-agent -- cilium-dbg shell db/show devices";
+  const devices =
+    "-n kube-system exec ds/cilium -c cilium-agent -- cilium-dbg shell db/show devices";
   // By itself Cilium would take the smallest MTU of the devices that it has selected.
   expect(await pair.kubectl(devices)).toMatch(/^vpn0 +\d+ +true +vxlan +1280 /m);
   expect(await pair.outputOf("w1", routeOfServer)).toContain("mtu 1450");
