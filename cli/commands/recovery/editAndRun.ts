@@ -1,7 +1,7 @@
 // The common end of `kubeadm-ha replace` and `kubeadm-ha restore`: show what the edited stack file would do, ask, edit it, and run Pulumi.
 import { Failure } from "../../../config/common/failure";
 import type { HostSpec } from "../../../config/schema/spec";
-import { createSnapshot } from "../../shared/backups/backupSteps";
+import { createSnapshot } from "../../shared/backup/backupSteps";
 import { changeLines } from "../../shared/project/editableStack";
 import type { Change } from "../../shared/project/editedText";
 import { pulumiUp } from "../../shared/project/pulumiUp";

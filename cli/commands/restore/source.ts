@@ -2,8 +2,8 @@
 import { newestSnapshotIn } from "../../../components/text/snapshots";
 import { Failure } from "../../../config/common/failure";
 import { etcdMembersOf, quorumOf } from "../../../config/facts/topology";
-import { backupsIn, backupTable } from "../../shared/backups/backupList";
-import { listBackups } from "../../shared/backups/backupSteps";
+import { backupsIn, backupTable } from "../../shared/backup/backupList";
+import { listBackups } from "../../shared/backup/backupSteps";
 import { copiesOn, copyLine, newestCopyOf, type EtcdCopy } from "../../shared/hosts/etcdCopies";
 import { inPool } from "../../shared/hosts/pool";
 import { commandFor } from "../../shared/terminal/commandFor";

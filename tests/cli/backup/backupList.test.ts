@@ -1,4 +1,4 @@
-import { backupsIn, backupsJson, backupTable } from "../../../cli/shared/backups/backupList";
+import { backupsIn, backupsJson, backupTable } from "../../../cli/shared/backup/backupList";
 
 const printed = [
   "cp1 20270301T100000Z-cp1-r47755.db 9857024\n",
