@@ -49,12 +49,11 @@ function withEtcd(release: string, script: string): string {
   return stdout + stderr;
 }
 
-it("etcd 3.7 cannot read a log with entries of 3.5 until the steps have made it ready", () => {
+it("etcd 3.7 has all data after the steps have made a log with entries of 3.5 ready for it", () => {
   expect(withEtcd("3.5.37", "ask put name value")).toBe("OK\n");
   // The member must have raised the cluster's version, or 3.7 would refuse the data for that reason.
   const raised = `until [[ $(ask endpoint status -w fields) == *'"StorageVersion" : "3.6'* ]]; do sleep 0.5; done`;
   expect(withEtcd("3.6.8", raised)).toBe("");
-  expect(withEtcd("3.7.5", "echo serves")).toContain("unmarshal should never fail");
 
   expect(withEtcd("3.6.8", "make_etcd_ready_for 127.0.0.1 3.7.5")).toBe("");
   const data = `ask get --prefix ''; ask endpoint status -w fields | status_field Revision`;

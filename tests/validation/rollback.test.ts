@@ -21,7 +21,7 @@ const start = (version: string) =>
 
 /** Runs the step. The server has no control plane's port, so it is asked at its own. */
 function check(version: string, more: Record<string, string> = {}) {
-  const own = `${scriptText("check-rollback")}
+  const own = `${scriptText("revisions.jq")}${scriptText("check-rollback")}
     api_answers() { :; }
     wait_until() { "\${@:3}" >/dev/null; }
     kube() { [[ $1 != --server=* ]] || shift; kubectl --kubeconfig "$ADMIN_CONF" "$@"; }; main`;
