@@ -1,13 +1,13 @@
 // The check before a rollback, with real API servers.
 import { minor } from "semver";
 
+import { scriptText } from "../../components/programs/scriptFiles";
 import { redirectPolicy } from "../../config/addons/httpsRedirect";
 import { servedKinds } from "../../config/facts/servedKinds";
 import { etcd } from "../../lab/build/recipes/programs";
 import { currentReleases, otherReleases } from "../../lab/build/versions";
 import { ApiServer } from "../support/apiServer";
 import { buildFirst, buildReleasesFirst } from "../support/builtPrograms";
-import { scriptText } from "../support/stepContracts";
 
 const releases = [...otherReleases.filter(({ prebuilt }) => prebuilt), ...currentReleases];
 const programsOf = buildReleasesFirst(releases);
